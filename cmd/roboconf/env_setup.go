@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/swarm"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
@@ -51,6 +52,8 @@ func newHandler(name string) target.Proposer {
 		return proposer
 	case name == embedded.Name:
 		return embedded.New()
+	case name == swarm.Name:
+		return swarm.New(docker.HostDiscovery())
 	case name == docker.Name:
 		return docker.NewHandler(docker.HostDiscovery(), nil)
 	}

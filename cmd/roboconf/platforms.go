@@ -1,10 +1,13 @@
 package main
 
 import (
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/swarm"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/cloud"
+	"github.com/roboconf/workbench/runtime/platform/cluster"
 	"github.com/roboconf/workbench/runtime/platform/container"
 	"github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/runtime/platform/ssh"
@@ -22,6 +25,7 @@ func platforms() platform.Registry {
 		container.Platform(),
 		process.Platform(),
 		cloud.Platform(clouds()),
+		cluster.Platform(swarm.Name, "a Docker Swarm", func() cluster.Engine { return swarm.New(docker.HostDiscovery()) }),
 	}
 }
 

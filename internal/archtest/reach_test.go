@@ -107,6 +107,8 @@ var mayReach = []importRule{
 		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
 	{"docker/aptconfig", leaf, ""},
 	{"docker/hostimage", leaf, ""},
+	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
+		docker/... runtime/bus runtime/target/cluster`},
 	{"docs/reference", leaf, ""},
 	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testenv"},
 	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `

@@ -280,12 +280,7 @@ var Handlers = []Handler{
 	openStack,
 	azure,
 	vSphere,
-	{
-		Name: "swarm", Missing: true, Does: "Machines are services of a Docker Swarm.",
-		Keys: []Key{
-			{Name: "engine.constraint", Example: "node.labels.disk == ssd", Does: "The nodes on which machines can run."},
-		},
-	},
+	swarm,
 	{
 		Name: "kubernetes", Missing: true, Does: "Machines are pods of a Kubernetes cluster.",
 		Keys: []Key{

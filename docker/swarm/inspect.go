@@ -1,0 +1,145 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/moby/moby/api/types/swarm"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// running returns the task that runs the machine, and its node.
+func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
+	service, tasks, err := s.machine(ctx)
+	at := slices.IndexFunc(tasks, isRunning)
+	if err == nil && at < 0 {
+		m := s.explain(ctx, stateOf(service, tasks), service)
+		err = idleError(cmp.Or(m.Activity, m.Reason))
+	}
+	if err != nil {
+		return swarm.Task{}, swarm.Node{}, err
+	}
+	found, err := s.api.NodeInspect(ctx, tasks[at].NodeID, client.NodeInspectOptions{})
+	return tasks[at], found.Node, err
+}
+
+// idleError says why a service has no running task.
+type idleError string
+
+func (e idleError) Error() string { return string(e) }
+
+// addressOf returns the address of a node. The status of a manager node may have 0.0.0.0.
+func addressOf(n swarm.Node) string {
+	if host, _, err := net.SplitHostPort(valueOf(n.ManagerStatus).Addr); err == nil {
+		return host
+	}
+	return n.Status.Addr
+}
+
+// Facts implements cluster.Engine.
+func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Facts, err error) {
+	err = h.call(ctx, "inspect the machine", spec, func(ctx context.Context, s session) error {
+		task, n, err := s.running(ctx)
+		if idle, is := errors.AsType[idleError](err); is {
+			facts.Kind = fmt.Sprintf("service %s (%s)", s.name(), idle)
+			return nil
+		} else if err != nil {
+			return err
+		}
+		facts = cluster.Facts{
+			Kind: "service " + s.name() + " on " + n.Description.Hostname, Image: containerOf(task.Spec).Image,
+			Memory: valueOf(valueOf(task.Spec.Resources).Limits).MemoryBytes,
+		}
+		for _, p := range slices.Compact(slices.SortedFunc(
+			slices.Values(task.Status.PortStatus.Ports), swarm.PortConfig.Compare)) { // IPv6 repeats them
+			facts.Endpoints = append(facts.Endpoints, cluster.Endpoint{
+				Host: addressOf(n), Port: int(p.PublishedPort), Machine: int(p.TargetPort), Protocol: string(p.Protocol),
+			})
+		}
+		return nil
+	})
+	return facts, err
+}
+
+func nodeKey(n swarm.Node) string {
+	return strings.Replace(keyNode, "<NAME>", n.Description.Hostname, 1)
+}
+
+// endpointOf returns the engine of a node: that of the target, or SSH as to the manager node.
+func (s settings) endpointOf(n swarm.Node) string {
+	u := url.URL{Scheme: "ssh"}
+	if manager, err := url.Parse(s.endpoint); err == nil && manager.Scheme == u.Scheme {
+		u = *manager
+	}
+	u.Host = strings.TrimSuffix(net.JoinHostPort(addressOf(n), u.Port()), ":")
+	return cmp.Or(strings.TrimSpace(s.engines[n.Description.Hostname]), u.String())
+}
+
+// engineOf connects to a node. A swarm passes on neither exec nor requests about volumes and images.
+func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error) {
+	if n.ID == s.node.NodeID {
+		return s.connection, nil
+	}
+	c, err := s.handler.connect(ctx, s.endpointOf(n), func(c *connection) error {
+		if c.node.NodeID != n.ID {
+			return fmt.Errorf("%s is another engine", c.engine.Host())
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, refuse(target.Invalid, "this needs the engine of the node %s: %v; "+
+			"set %s = ssh://USER@HOST in the target and push", n.Description.Hostname, err, nodeKey(n))
+	}
+	return c, nil
+}
+
+// Shell implements cluster.Engine.
+func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Terminal, command []string) (int, error) {
+	if len(command) == 0 {
+		command = []string{"bash"}
+	}
+	exit := 0
+	err := h.call(ctx, "open a shell on", spec, func(limited context.Context, s session) error {
+		task, n, err := s.running(limited)
+		if err != nil {
+			return err
+		}
+		c, err := s.engineOf(limited, n)
+		if err == nil {
+			exit, err = c.engine.Shell(ctx, valueOf(task.Status.ContainerStatus).ContainerID, docker.Terminal(t), command)
+		}
+		return err
+	})
+	return exit, err
+}
+
+// FollowLog implements cluster.Engine. The log of a service crosses nodes, and goes on with its next task.
+func (h *Handler) FollowLog(ctx context.Context, spec target.Spec, after time.Time, take func(time.Time, string)) error {
+	return h.call(ctx, "read the log of the machine", spec, func(limited context.Context, s session) error {
+		service, err := s.service(limited)
+		if err != nil {
+			return err
+		}
+		o := client.ServiceLogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true, Follow: true, Tail: "200"}
+		if !after.IsZero() {
+			o.Since, o.Tail = after.Add(1).Format(time.RFC3339Nano), "all"
+		}
+		logs, err := s.api.ServiceLogs(ctx, service.ID, o)
+		if err != nil {
+			return err
+		}
+		defer logs.Close()
+		return docker.ReadLog(logs, func(line docker.LogLine) { take(line.Time, line.Text) })
+	})
+}

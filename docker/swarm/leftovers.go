@@ -1,0 +1,92 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/moby/moby/api/types/swarm"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// leftover is a target.Leftover that can be removed.
+type leftover struct {
+	target.Leftover
+	remove func() error
+}
+
+// leftovers returns the secrets, volumes and networks that no service uses. Volumes are known by their records,
+// because a manager node does not list those of other nodes.
+func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
+	secrets, secretsErr := s.api.SecretList(ctx, client.SecretListOptions{Filters: withLabel(target.LabelToken)})
+	networks, networksErr := s.api.NetworkList(ctx, client.NetworkListOptions{Filters: withLabel(target.LabelDomain)})
+	records, recordsErr := s.records(ctx)
+	services, err := s.api.ServiceList(ctx, client.ServiceListOptions{}) // last, so that it has the users of all these
+	if err := cmp.Or(secretsErr, networksErr, recordsErr, err); err != nil {
+		return nil, err
+	}
+	add := func(l target.Leftover, labels map[string]string, remove func() error) {
+		l.Key, _ = target.KeyOf(labels) // that of a network has no scope
+		l.Origin = target.OriginOf(labels)
+		list = append(list, leftover{l, remove})
+	}
+	for _, secret := range secrets.Items {
+		name, labels := secret.Spec.Name, secret.Spec.Labels
+		used := slices.ContainsFunc(services.Items, func(s swarm.Service) bool { return s.Spec.Name == name })
+		if _, ours := target.KeyOf(labels); ours && !used {
+			add(target.Leftover{Kind: "secret", ID: name, Created: secret.CreatedAt}, labels, func() error {
+				_, err := s.api.SecretRemove(ctx, secret.ID, client.SecretRemoveOptions{})
+				return err
+			})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(records)) {
+		if c := records[name]; userOf(services.Items, name) == "" {
+			add(target.Leftover{Kind: "volume", ID: volumeID(c), Created: c.CreatedAt, Kept: true}, c.Spec.Labels,
+				func() error { return s.removeVolume(ctx, c) })
+		}
+	}
+	for _, n := range networks.Items {
+		if n.Driver == "overlay" && n.Labels[target.LabelDomain] != "" && attachedTo(services.Items, n.ID) == 0 {
+			add(target.Leftover{Kind: "network", ID: n.Name, Created: n.Created}, n.Labels, func() error {
+				_, err := s.api.NetworkRemove(ctx, n.ID, client.NetworkRemoveOptions{})
+				return err
+			})
+		}
+	}
+	return list, nil
+}
+
+// Leftovers implements target.Cleaner.
+func (h *Handler) Leftovers(
+	ctx context.Context, properties map[string]string, domain string,
+) (list []target.Leftover, err error) {
+	spec := target.Spec{Properties: properties}
+	err = h.call(ctx, "list the leftovers in the swarm", spec, func(ctx context.Context, s session) error {
+		all, err := s.leftovers(ctx)
+		for _, l := range all {
+			if domain == "" || l.Key.Domain == domain {
+				list = append(list, l.Leftover)
+			}
+		}
+		return err
+	})
+	return list, err
+}
+
+// Remove implements target.Cleaner. What a service uses again stays.
+func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
+	spec := target.Spec{Properties: properties}
+	return h.call(ctx, "remove the "+l.Kind+" "+l.ID, spec, func(ctx context.Context, s session) error {
+		all, err := s.leftovers(ctx)
+		for _, now := range all {
+			if now.Kind == l.Kind && now.ID == l.ID && now.Key == l.Key {
+				err = cmp.Or(err, ignoreMissing(now.remove()))
+			}
+		}
+		return err
+	})
+}

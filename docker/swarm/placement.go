@@ -1,0 +1,240 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/moby/moby/api/types/swarm"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// inventory is what a swarm has. Swarm has no dry run, so place repeats the filters of its scheduler.
+type inventory struct {
+	nodes    []*node // sorted by name
+	services []swarm.Service
+	tasks    map[string][]swarm.Task // by the id of their service, the newest first
+	records  map[string]swarm.Config
+}
+
+// node is a node with what is left of it.
+type node struct {
+	swarm.Node
+	free    swarm.Resources
+	ports   map[string]string // who has each, by portName
+	volumes int
+}
+
+func (n *node) name() string { return n.Description.Hostname }
+
+func (s session) inventory(ctx context.Context) (inventory, error) {
+	nodes, nodesErr := s.api.NodeList(ctx, client.NodeListOptions{})
+	services, servicesErr := s.api.ServiceList(ctx, client.ServiceListOptions{})
+	tasks, tasksErr := s.tasks(ctx, nil)
+	records, err := s.records(ctx)
+	return newInventory(nodes.Items, services.Items, tasks, records), cmp.Or(nodesErr, servicesErr, tasksErr, err)
+}
+
+func newInventory(
+	nodes []swarm.Node, services []swarm.Service, tasks []swarm.Task, records map[string]swarm.Config,
+) inventory {
+	inv := inventory{services: services, records: records, tasks: map[string][]swarm.Task{}}
+	for _, n := range nodes {
+		inv.nodes = append(inv.nodes, &node{Node: n, free: n.Description.Resources, ports: map[string]string{}})
+	}
+	slices.SortFunc(inv.nodes, func(a, b *node) int { return strings.Compare(a.name()+" "+a.ID, b.name()+" "+b.ID) })
+	for _, t := range tasks {
+		inv.tasks[t.ServiceID] = append(inv.tasks[t.ServiceID], t)
+	}
+	for _, c := range records {
+		if n := inv.node(c.Spec.Labels[labelNode]); n != nil {
+			n.volumes++
+		}
+	}
+	for _, service := range services {
+		inv.count(service)
+	}
+	return inv
+}
+
+// count takes what a service uses from its nodes.
+func (inv inventory) count(service swarm.Service) {
+	user, ports := "the service "+service.Spec.Name, valueOf(service.Spec.EndpointSpec).Ports
+	reserved := valueOf(valueOf(service.Spec.TaskTemplate.Resources).Reservations)
+	for _, p := range service.Endpoint.Ports {
+		if p.PublishMode != swarm.PortConfigPublishModeHost { // the routing mesh has it on every node
+			for _, n := range inv.nodes {
+				n.ports[portName(p)] = user
+			}
+		}
+	}
+	if n := inv.node(containerOf(service.Spec.TaskTemplate).Labels[labelNode]); n != nil {
+		n.take(user, reserved, ports) // also before its task is scheduled
+		return
+	}
+	for _, t := range inv.tasks[service.ID] {
+		if n := inv.node(t.NodeID); n != nil && !hasEnded(t) {
+			n.take(user, reserved, slices.Concat(ports, t.Status.PortStatus.Ports))
+		}
+	}
+}
+
+// node returns nil for an unknown id.
+func (inv inventory) node(id string) *node {
+	if at := slices.IndexFunc(inv.nodes, func(n *node) bool { return n.ID == id }); at >= 0 {
+		return inv.nodes[at]
+	}
+	return nil
+}
+
+func portName(p swarm.PortConfig) string { return fmt.Sprintf("%d/%s", p.PublishedPort, p.Protocol) }
+
+func (n *node) take(user string, reserved swarm.Resources, ports []swarm.PortConfig) {
+	n.free.NanoCPUs -= reserved.NanoCPUs
+	n.free.MemoryBytes -= reserved.MemoryBytes
+	for _, p := range ports {
+		n.ports[portName(p)] = user
+	}
+}
+
+// unavailability returns the state of a node that gets no tasks; "" for other nodes.
+func unavailability(n swarm.Node) string {
+	switch {
+	case n.Status.State != swarm.NodeStateReady:
+		return "down"
+	case n.Spec.Availability == swarm.NodeAvailabilityDrain:
+		return "drained"
+	case n.Spec.Availability == swarm.NodeAvailabilityPause:
+		return "paused"
+	}
+	return ""
+}
+
+// meets follows NodeMatches of SwarmKit: letter case does not matter in values, and a missing label is empty.
+func (n *node) meets(c targetkeys.Constraint) bool {
+	value := map[string]string{
+		"node.id": n.ID, "node.hostname": n.name(), "node.ip": n.Status.Addr, "node.role": string(n.Spec.Role),
+		"node.platform.os": n.Description.Platform.OS, "node.platform.arch": n.Description.Platform.Architecture,
+	}[c.Attribute]
+	if label, is := strings.CutPrefix(c.Attribute, "node.labels."); is {
+		value = n.Spec.Labels[label]
+	} else if label, is := strings.CutPrefix(c.Attribute, "engine.labels."); is {
+		value = n.Description.Engine.Labels[label]
+	} else if subnet, err := netip.ParsePrefix(c.Value); err == nil && c.Attribute == "node.ip" {
+		address, _ := netip.ParseAddr(value) // no subnet contains an invalid one
+		return subnet.Contains(address) == c.Equal
+	}
+	return strings.EqualFold(value, c.Value) == c.Equal
+}
+
+// obstacle returns why a node cannot run a machine, to follow its name; "" if it can.
+func (n *node) obstacle(s settings) string {
+	for _, text := range s.constraints {
+		if c, _ := targetkeys.ParseConstraint(text); !n.meets(c) { // read has checked it
+			return "does not meet " + text
+		}
+	}
+	isDriver := func(p swarm.PluginDescription) bool {
+		return p.Type == "Volume" && (p.Name == s.driver.Name || p.Name == s.driver.Name+":latest")
+	}
+	switch need := s.reservation(); {
+	case unavailability(n.Node) != "":
+		return "is " + unavailability(n.Node)
+	case n.Description.Platform.OS != "linux":
+		return "does not run Linux"
+	case len(s.Volumes) > 0 && s.driver.Name != "local" && !slices.ContainsFunc(n.Description.Engine.Plugins, isDriver):
+		return "lacks the volume driver " + s.driver.Name
+	case need.MemoryBytes > max(n.free.MemoryBytes, 0):
+		return fmt.Sprintf("has %s left for %s = %s",
+			formatMemory(n.free.MemoryBytes), cluster.MemoryKey, formatMemory(need.MemoryBytes))
+	case need.NanoCPUs > max(n.free.NanoCPUs, 0):
+		return fmt.Sprintf("has %s left for %s = %s",
+			formatCPUs(n.free.NanoCPUs), cluster.CPUsKey, formatCPUs(need.NanoCPUs))
+	}
+	for _, p := range s.ports() {
+		if user := n.ports[portName(p)]; user != "" && p.PublishedPort != 0 {
+			return fmt.Sprintf("has given the port %s to %s", portName(p), user)
+		}
+	}
+	return ""
+}
+
+// volumeNode returns the node that has the volumes of a machine; nil if none of them exists.
+func (inv inventory) volumeNode(s settings) (found *node, err error) {
+	for _, v := range s.Volumes {
+		name := s.volumeName(v)
+		record, recorded := inv.records[name]
+		switch user, n := userOf(inv.services, name), inv.node(record.Spec.Labels[labelNode]); {
+		case user != "" && user != s.name():
+			return nil, fmt.Errorf("the service %s uses its volume %s; destroy that deployment first, "+
+				"or see roboconf orphans", user, name)
+		case !recorded:
+		case n == nil:
+			return nil, fmt.Errorf("its volume %s is on the node %s, which has left the swarm; "+
+				"after docker config rm %[1]s, it gets a new one", name, record.Spec.Labels[labelHostname])
+		case found != nil && found != n:
+			return nil, fmt.Errorf("its volumes are on two nodes, %s and %s; give up one with docker config rm %s",
+				found.name(), n.name(), name)
+		default:
+			found = n
+		}
+	}
+	return found, nil
+}
+
+// shownNodes is how many nodes an error names.
+const shownNodes = 5
+
+// place returns a node that can run a machine, and takes what that needs from it. It prefers few volumes, then much
+// unreserved memory.
+func (inv inventory) place(s settings) (*node, error) {
+	pinned, err := inv.volumeNode(s)
+	if err != nil {
+		return nil, err
+	}
+	if pinned != nil && pinned.obstacle(s) != "" {
+		return nil, fmt.Errorf("its volumes are on the node %s, which %s", pinned.name(), pinned.obstacle(s))
+	}
+	var suitable []*node
+	var obstacles []string
+	for _, n := range inv.nodes {
+		if text := n.obstacle(s); text == "" {
+			suitable = append(suitable, n)
+		} else {
+			obstacles = append(obstacles, n.name()+" "+text)
+		}
+	}
+	if more := len(obstacles) - shownNodes; more > 0 {
+		obstacles = append(obstacles[:shownNodes], fmt.Sprintf("and %d more", more))
+	}
+	if suitable == nil {
+		return nil, fmt.Errorf("no node can run it: %s", strings.Join(obstacles, "; "))
+	}
+	best := cmp.Or(pinned, slices.MinFunc(suitable, func(a, b *node) int {
+		return cmp.Or(cmp.Compare(a.volumes, b.volumes), cmp.Compare(b.free.MemoryBytes, a.free.MemoryBytes))
+	}))
+	if pinned == nil {
+		best.volumes += len(s.Volumes)
+	}
+	best.take(s.spec.Key.Scope, s.reservation(), s.ports())
+	return best, nil
+}
+
+// choices returns how many nodes could run a machine.
+func (inv inventory) choices(s settings) (count int) {
+	if pinned, _ := inv.volumeNode(s); pinned != nil { // place reports errors
+		return 1
+	}
+	for _, n := range inv.nodes {
+		if n.obstacle(s) == "" {
+			count++
+		}
+	}
+	return count
+}

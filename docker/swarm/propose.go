@@ -1,0 +1,77 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"net/url"
+	"strings"
+
+	"github.com/moby/moby/api/types/swarm"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// Propose implements target.Proposer.
+func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target.Proposal, err error) {
+	endpoint := target.Question{Topic: target.TopicEndpoint, Value: answers[target.TopicEndpoint]}
+	for _, address := range h.from.Candidates() {
+		endpoint.Value = cmp.Or(endpoint.Value, address)
+		endpoint.Choices = append(endpoint.Choices, target.Choice{Value: address})
+	}
+	if p.Questions = []target.Question{endpoint}; endpoint.Value == "" {
+		return p, nil
+	}
+	spec := target.Spec{Properties: map[string]string{keyEndpoint: endpoint.Value}}
+	if h.Check(spec.Properties) != nil {
+		return p, fmt.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q", endpoint.Value)
+	}
+	err = h.call(ctx, "read the swarm", spec, func(_ context.Context, s session) error {
+		return proposeManager(&p, endpoint.Value, answers[target.TopicManager], s.node)
+	})
+	if err != nil {
+		return p, err
+	}
+	image := answers[target.TopicImage]
+	publish := strings.ToLower(cmp.Or(answers[target.TopicPublish], publishNone))
+	p.Questions = append(p.Questions, target.Question{Topic: target.TopicImage, Value: image, Optional: true},
+		target.Question{
+			Topic: target.TopicPublish, Value: publish, Choices: []target.Choice{{Value: publishNone}, {Value: publishHost}},
+		})
+	if publish != publishNone && publish != publishHost {
+		return p, fmt.Errorf("write %s or %s, not %q", publishNone, publishHost, publish)
+	}
+	if p.Settings = append(p.Settings, target.Setting{Key: keyPublish, Value: publish}); image != "" {
+		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
+	}
+	return p, nil
+}
+
+// proposeManager says where the manager runs, how it reaches the engine, and how machines reach it. chosen is the
+// answer of the user. Without one, an engine behind SSH gets the manager on its node.
+func proposeManager(p *target.Proposal, endpoint, chosen string, node swarm.Info) error {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return err
+	}
+	if u.Scheme == "ssh" {
+		p.Manager = (&url.URL{Scheme: u.Scheme, User: u.User, Host: u.Host}).String()
+	}
+	switch manager := cmp.Or(chosen, p.Manager); {
+	case !strings.HasPrefix(manager, "ssh://"):
+		route, err := net.Dial("udp", net.JoinHostPort(node.NodeAddr, target.ManagerPort)) // it sends nothing
+		if err != nil {
+			return refuse(target.Invalid, "this host has no route to the node at %s, so machines would not reach "+
+				"a manager here; choose ssh://USER@HOST of a manager node for it", node.NodeAddr)
+		}
+		defer route.Close()
+		p.ManagerAddress = net.JoinHostPort(route.LocalAddr().(*net.UDPAddr).IP.String(), target.ManagerPort)
+	case manager == p.Manager:
+		endpoint = "unix://" + cmp.Or(strings.TrimSuffix(u.Path, "/"), "/var/run/docker.sock")
+		p.ManagerAddress = net.JoinHostPort(node.NodeAddr, target.ManagerPort)
+	}
+	p.Settings = []target.Setting{{Key: keyEndpoint, Value: endpoint}, {Key: keyID, Value: node.Cluster.ID}}
+	return nil
+}

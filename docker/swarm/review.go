@@ -1,0 +1,177 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/containerd/errdefs"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// Review implements cluster.Engine.
+func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Review, err error) {
+	var machines []session
+	for _, spec := range specs {
+		const op = "review the machine"
+		if _, err := read(spec); err != nil {
+			return r, failure(op, spec, err)
+		}
+		if err := h.call(ctx, op, spec, func(_ context.Context, s session) error {
+			if machines = append(machines, s); s.node.Cluster.ID != machines[0].node.Cluster.ID {
+				return refuse(target.Invalid, "it is in another swarm than %s, and would not reach it", specs[0].Key.Scope)
+			}
+			return nil
+		}); err != nil {
+			return r, err
+		}
+	}
+	if machines == nil {
+		return r, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	inv, err := machines[0].inventory(ctx)
+	if err == nil {
+		err = machines[0].reviewNetwork(ctx, inv, len(machines), &r)
+	}
+	if err == nil {
+		reviewMachines(ctx, inv, machines, &r)
+	}
+	return r, failure("review the swarm", target.Spec{}, err)
+}
+
+func reviewMachines(ctx context.Context, inv inventory, machines []session, r *cluster.Review) {
+	choices, images := map[target.Key]int{}, map[string]bool{}
+	for _, s := range machines {
+		choices[s.spec.Key] = inv.choices(s.settings)
+		r.Notes = append(r.Notes, s.spec.Key.Scope+" becomes the service "+s.name()+", with a secret of that name")
+		r.Notes = append(r.Notes, s.portNotes()...)
+		if use := s.Image + " " + strings.Join(s.constraints, ","); !images[use] {
+			images[use] = true
+			s.reviewImage(ctx, inv, r)
+		}
+	}
+	slices.SortStableFunc(machines, func(a, b session) int { // those that are hard to place come first
+		return cmp.Or(cmp.Compare(choices[a.spec.Key], choices[b.spec.Key]),
+			cmp.Compare(b.Memory, a.Memory), cmp.Compare(b.MilliCPU, a.MilliCPU))
+	})
+	for _, s := range machines {
+		notes, err := s.reviewPlace(ctx, inv)
+		if r.Notes = append(r.Notes, notes...); err != nil {
+			r.Blockers = append(r.Blockers, s.spec.Key.Scope+": "+reason(err))
+		}
+	}
+}
+
+// reviewPlace checks the name of a machine, that a node can run it, and its volumes.
+func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []string, err error) {
+	for _, service := range inv.services {
+		switch {
+		case service.Spec.Name != s.name():
+		case s.owns(service.Spec.TaskTemplate): // an interrupted push has created it
+			return nil, nil
+		default:
+			return nil, fmt.Errorf("another service has the name %s; remove it", s.name())
+		}
+	}
+	certain := inv.choices(s.settings) == 1
+	n, err := inv.place(s.settings)
+	if err != nil || len(s.Volumes) == 0 {
+		return nil, err
+	}
+	where := n.name()
+	if !certain { // machines are created in any order
+		where = "probably " + where
+	}
+	notes = append(notes, fmt.Sprintf("warning: %s stays on the node of its volumes, %s, and waits while that is "+
+		"drained or down", s.spec.Key.Scope, where))
+	unchecked, err := s.checkVolumes(ctx, inv, n.Node)
+	for _, name := range unchecked {
+		notes = append(notes, fmt.Sprintf("warning: the swarm does not list the volumes of %s; if %s was removed "+
+			"there, it starts empty; with %s this is checked", n.name(), name, nodeKey(n.Node)))
+	}
+	return notes, err
+}
+
+// portNotes says who reaches the ports of a machine.
+func (s settings) portNotes() (notes []string) {
+	for _, p := range s.Ports {
+		port := fmt.Sprintf("the port %d of %s", p.Machine, s.spec.Key.Scope)
+		switch {
+		case isRestricted(p):
+			port = fmt.Sprintf("warning: %s is not published, because a swarm cannot limit it to %s", port, p.Address)
+		case !s.publishes:
+			port += " is not published; " + keyPublish + " = " + publishHost + " opens it on its node"
+		case p.Host == 0:
+			port += " is open to every address, as a free port of its node"
+		default:
+			port += fmt.Sprintf(" is open to every address, as the port %d of its node", p.Host)
+		}
+		notes = append(notes, port)
+	}
+	return notes
+}
+
+// registryTimeout keeps a plan quick in a network without a way to the registry.
+const registryTimeout = 10 * time.Second
+
+// reviewImage checks that the nodes can pull the image or have it. It asks only nodes whose engine the target names.
+func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Review) {
+	quick, cancel := context.WithTimeout(ctx, registryTimeout)
+	defer cancel()
+	_, err := s.api.DistributionInspect(quick, s.Image,
+		client.DistributionInspectOptions{EncodedRegistryAuth: s.registryAuth()})
+	if err == nil {
+		return
+	}
+	cause, certain := pullProblem(err)
+	var lacking, unknown []string
+	for _, n := range inv.nodes {
+		if n.obstacle(s.settings) != "" {
+			continue
+		}
+		if err := s.findImage(ctx, n); errdefs.IsNotFound(err) || errdefs.IsInvalidArgument(err) {
+			lacking = append(lacking, n.name())
+		} else if err != nil {
+			unknown = append(unknown, n.name())
+		}
+	}
+	const text = "the image %s cannot be pulled (%s), and %s missing on %s; push it to a registry, or load it there"
+	if certain && lacking != nil {
+		r.Blockers = append(r.Blockers, fmt.Sprintf(text, s.Image, cause, "is", strings.Join(lacking, ", ")))
+	} else if doubtful := strings.Join(append(lacking, unknown...), ", "); doubtful != "" {
+		r.Notes = append(r.Notes, fmt.Sprintf("warning: "+text, s.Image, cause, "may be", doubtful))
+	}
+}
+
+func (s session) findImage(ctx context.Context, n *node) error {
+	if n.ID != s.node.NodeID && s.engines[n.name()] == "" {
+		return docker.ErrNoEngine
+	}
+	c, err := s.engineOf(ctx, n.Node)
+	if err == nil {
+		_, err = c.api.ImageInspect(ctx, s.Image)
+	}
+	return err
+}
+
+// pullProblem describes the error of a registry in words that do not change between two plans, as its text may.
+func pullProblem(err error) (cause string, certain bool) {
+	switch text := err.Error(); {
+	case errdefs.IsUnauthorized(err), strings.Contains(text, "denied"), strings.Contains(text, "auth credentials"):
+		return "the registry denies access; see " + keyRegistry, true
+	case errdefs.IsNotFound(err), strings.Contains(text, "manifest unknown"):
+		return "the registry does not have it", true
+	case errdefs.IsInvalidArgument(err):
+		return "its name is invalid", true
+	}
+	return "the registry does not answer", false
+}

@@ -1,0 +1,222 @@
+package swarm
+
+import (
+	"cmp"
+	"context"
+	_ "embed"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/api/types/swarm"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// A volume belongs to one node, and the swarm does not know it: a task on another node would get an empty one. So a
+// config with the name of the volume records its node, and the service is constrained to that. This holds for every
+// driver, because a node that is cut off keeps its task while the swarm would start a second one.
+
+// The labels of such a record, besides those of the first machine.
+const (
+	labelNode     = "rbc.node" // the id
+	labelHostname = "rbc.node-name"
+	labelFormat   = "rbc.volume-format"
+	recordFormat  = "1"
+)
+
+// Each volume has an empty companion, which process 1 locks. Databases refuse a foreign file in their folder, or lock
+// that folder themselves.
+const (
+	lockSuffix = ".lock"
+	lockFolder = "/run/roboconf-locks"
+)
+
+//go:embed lock.sh
+var lockScript string
+
+// volumeName is the same for each deployment of an environment, see target.Spec.Owns.
+func (s settings) volumeName(v targetkeys.Volume) string {
+	owner := cmp.Or(s.spec.Origin.Environment, s.spec.Key.Domain)
+	return target.Key{Domain: owner, App: s.spec.Key.App, Scope: s.spec.Key.Scope + "/" + v.Name}.Name(nameLimit)
+}
+
+// mounts returns the volumes with their locks. The node creates those that it lacks.
+func (s settings) mounts() (list []mount.Mount) {
+	for _, v := range s.Volumes {
+		name, driver := s.volumeName(v), mount.Driver{Name: s.driver.Name, Options: map[string]string{}}
+		for option, value := range s.driver.Options {
+			driver.Options[option] = strings.ReplaceAll(value, "<volume>", name)
+		}
+		list = append(list, mount.Mount{
+			Type: mount.TypeVolume, Source: name, Target: v.Folder,
+			VolumeOptions: &mount.VolumeOptions{Labels: s.labels(), DriverConfig: &driver},
+		}, mount.Mount{
+			Type: mount.TypeVolume, Source: name + lockSuffix, Target: lockFolder + "/" + v.Name,
+			VolumeOptions: &mount.VolumeOptions{Labels: s.labels()},
+		})
+	}
+	return list
+}
+
+// records returns the records of all volumes, by name.
+func (s session) records(ctx context.Context) (map[string]swarm.Config, error) {
+	found, err := s.api.ConfigList(ctx, client.ConfigListOptions{Filters: withLabel(labelFormat)})
+	all := map[string]swarm.Config{}
+	for _, c := range found.Items {
+		if _, ours := target.KeyOf(c.Spec.Labels); ours && c.Spec.Labels[labelFormat] == recordFormat {
+			all[c.Spec.Name] = c
+		}
+	}
+	return all, err
+}
+
+// userOf returns the name of a service that mounts a volume; "" if there is none.
+func userOf(services []swarm.Service, volume string) string {
+	for _, service := range services {
+		for _, m := range containerOf(service.Spec.TaskTemplate).Mounts {
+			if m.Source == volume {
+				return service.Spec.Name
+			}
+		}
+	}
+	return ""
+}
+
+// pin returns the id of the node for the volumes of the machine, and records it; "" if there are none.
+func (s session) pin(ctx context.Context) (string, error) {
+	if len(s.Volumes) == 0 {
+		return "", nil
+	}
+	inv, err := s.inventory(ctx)
+	if err != nil {
+		return "", err
+	}
+	n, err := inv.place(s.settings)
+	if err != nil {
+		return "", &target.Error{Class: target.Conflict, Retry: true, Err: err}
+	}
+	if _, err := s.checkVolumes(ctx, inv, n.Node); err != nil {
+		return "", err
+	}
+	labels := s.labels()
+	labels[labelNode], labels[labelHostname], labels[labelFormat] = n.ID, n.name(), recordFormat
+	for _, v := range s.Volumes {
+		name := s.volumeName(v)
+		if _, recorded := inv.records[name]; recorded {
+			continue
+		}
+		_, err := s.api.ConfigCreate(ctx, client.ConfigCreateOptions{Spec: swarm.ConfigSpec{
+			Annotations: swarm.Annotations{Name: name, Labels: labels},
+			Data:        fmt.Appendf(nil, "The volume %s is on the node %s.\n", name, n.name()),
+		}})
+		if err != nil {
+			return "", err
+		}
+	}
+	return n.ID, nil
+}
+
+// labelUsed is set on the record of a volume once a task has mounted it.
+const labelUsed = "rbc.used"
+
+// markUsed records that the volumes of a running machine exist.
+func markUsed(ctx context.Context, s session) error {
+	records, err := s.records(ctx)
+	for _, v := range s.Volumes {
+		if c, recorded := records[s.volumeName(v)]; err == nil && recorded && c.Spec.Labels[labelUsed] == "" {
+			c.Spec.Labels[labelUsed] = "true"
+			_, err = s.api.ConfigUpdate(ctx, c.ID, client.ConfigUpdateOptions{Version: c.Version, Spec: c.Spec})
+		}
+	}
+	return err
+}
+
+// checkVolumes refuses a kept volume that was removed from its node. It returns those that it could not look for.
+func (s session) checkVolumes(ctx context.Context, inv inventory, n swarm.Node) (unchecked []string, err error) {
+	for _, v := range s.Volumes {
+		name := s.volumeName(v)
+		if inv.records[name].Spec.Labels[labelUsed] == "" {
+			continue
+		}
+		c, err := s.engineOf(ctx, n)
+		if err != nil {
+			unchecked = append(unchecked, name)
+			continue
+		}
+		if _, err = c.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{}); errdefs.IsNotFound(err) {
+			err = refuse(target.NotFound, "the volume %s was removed from the node %s; restore it, "+
+				"or start with an empty one after docker config rm %[1]s", name, n.Description.Hostname)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return unchecked, nil
+}
+
+// Volumes implements target.VolumeKeeper.
+func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
+	if len(targetkeys.VolumesOf(spec.Properties)) == 0 {
+		return plan, nil
+	}
+	err = h.call(ctx, "list the volumes of", spec, func(ctx context.Context, s session) error {
+		records, err := s.records(ctx)
+		names := slices.Sorted(maps.Keys(records))
+		for _, name := range names {
+			plan.Stored = append(plan.Stored, target.Volume{
+				ID: volumeID(records[name]), Name: name, Kept: true,
+				Created: records[name].CreatedAt, Labels: records[name].Spec.Labels,
+			})
+		}
+		for _, v := range s.Volumes {
+			wanted := target.WantedVolume{Name: s.volumeName(v)}
+			if at := slices.Index(names, wanted.Name); at >= 0 {
+				wanted.Existing = &plan.Stored[at]
+			}
+			plan.Wanted = append(plan.Wanted, wanted)
+		}
+		return err
+	})
+	return plan, err
+}
+
+// volumeID returns NAME@NODE, because docker volume ls shows a volume on its node only.
+func volumeID(record swarm.Config) string {
+	return record.Spec.Name + "@" + record.Spec.Labels[labelHostname]
+}
+
+// removeVolume removes a volume from its node, then its record. A node that has left the swarm keeps the volume.
+func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
+	found, err := s.api.NodeInspect(ctx, record.Spec.Labels[labelNode], client.NodeInspectOptions{})
+	if ignoreMissing(err) != nil {
+		return err
+	}
+	if name := record.Spec.Name; err == nil {
+		c, err := s.engineOf(ctx, found.Node)
+		if err != nil {
+			return refuse(target.Invalid, "%s, or run docker volume rm %s %[2]s%s there, then docker config rm %[2]s",
+				reason(err), name, lockSuffix)
+		}
+		if err := cmp.Or(c.removeReleased(ctx, name), c.removeReleased(ctx, name+lockSuffix)); err != nil {
+			return err
+		}
+	}
+	_, err = s.api.ConfigRemove(ctx, record.ID, client.ConfigRemoveOptions{})
+	return err
+}
+
+// removeReleased removes a volume of this node. It waits, because the node removes a container after its task.
+func (c *connection) removeReleased(ctx context.Context, name string) error {
+	for {
+		_, err := c.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
+		if !errdefs.IsConflict(err) || target.Pause(ctx, pollPause) != nil {
+			return ignoreMissing(err)
+		}
+	}
+}
