@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/kubernetes"
 )
 
 // setupOf returns what maintains the environments of the application in a folder.
@@ -50,6 +51,8 @@ func newHandler(name string) target.Proposer {
 	case open != nil:
 		proposer, _ := open().(target.Proposer)
 		return proposer
+	case name == kubernetes.Name:
+		return kubernetes.New()
 	case name == embedded.Name:
 		return embedded.New()
 	case name == swarm.Name:

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure"
 	"github.com/roboconf/workbench/runtime/target/ec2"
+	"github.com/roboconf/workbench/runtime/target/kubernetes"
 	"github.com/roboconf/workbench/runtime/target/openstack"
 	"github.com/roboconf/workbench/runtime/target/vsphere"
 )
@@ -25,6 +26,7 @@ func platforms() platform.Registry {
 		container.Platform(),
 		process.Platform(),
 		cloud.Platform(clouds()),
+		cluster.Platform(kubernetes.Name, "a Kubernetes cluster", func() cluster.Engine { return kubernetes.New() }),
 		cluster.Platform(swarm.Name, "a Docker Swarm", func() cluster.Engine { return swarm.New(docker.HostDiscovery()) }),
 	}
 }

@@ -280,13 +280,8 @@ var Handlers = []Handler{
 	openStack,
 	azure,
 	vSphere,
+	kubernetes,
 	swarm,
-	{
-		Name: "kubernetes", Missing: true, Does: "Machines are pods of a Kubernetes cluster.",
-		Keys: []Key{
-			{Name: "engine.constraint", Example: "disk=ssd", Does: "The nodes on which machines can run."},
-		},
-	},
 	{
 		Name: "jclouds", Does: "Refused: it gives machines no user data, so that no agent could start. Use the handler of the cloud itself.", Missing: true, Refused: true,
 	},

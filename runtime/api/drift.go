@@ -18,7 +18,8 @@ func (d Drift) Choices() []string {
 	switch {
 	case d.What == "machine" && d.Has == Gone:
 		return []string{DriftReplace}
-	case d.What == "machine", d.What == "public address", strings.HasPrefix(d.What, "volume "), d.IsLabel():
+	case d.What == "machine", d.What == "public address", d.What == "service",
+		strings.HasPrefix(d.What, "volume "), d.IsLabel():
 		return []string{DriftRepair, DriftReplace, DriftAccept}
 	}
 	return []string{DriftReplace, DriftAccept}

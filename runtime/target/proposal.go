@@ -23,6 +23,8 @@ const (
 	TopicRegion        Topic = "region"
 	TopicDatacenter    Topic = "datacenter"
 	TopicCluster       Topic = "cluster"
+	TopicContext       Topic = "context"
+	TopicNamespace     Topic = "namespace"
 	TopicSize          Topic = "size"
 	TopicImage         Topic = "image"
 	TopicPublicNetwork Topic = "public-network" // from which machines get their public addresses

@@ -147,6 +147,9 @@ func (a Application) ownQuestions(k Kind) []target.Question {
 	for _, value := range []string{"1h", "8h", "1d", "7d", Never} {
 		expires.Choices = append(expires.Choices, target.Choice{Value: value})
 	}
+	if k.hostsManager() {
+		return []target.Question{expires}
+	}
 	if !k.isCloud() {
 		return []target.Question{expires, manager}
 	}

@@ -69,6 +69,7 @@ func Kinds() []Kind {
 		{"azure", "iaas-azure", "Microsoft Azure"},
 		{"openstack", "iaas-openstack", "OpenStack"},
 		{"vsphere", "iaas-vmware", "VMware vSphere"},
+		{"kubernetes", "kubernetes", "A Kubernetes cluster"},
 		{"ssh", "embedded", "Hosts with SSH"},
 		{"docker", "docker", "A container engine"},
 		{"swarm", "swarm", "Docker Swarm"},
@@ -92,6 +93,9 @@ func (k Kind) isCloud() bool {
 
 // hasFirewall reports whether the deployment decides who reaches the machines. vSphere leaves that to the network.
 func (k Kind) hasFirewall() bool { return k.isCloud() && k.Name != "vsphere" }
+
+// hostsManager reports whether the manager runs beside the machines, so that the user is not asked for its host.
+func (k Kind) hostsManager() bool { return k.Name == "kubernetes" }
 
 // placesManager reports whether the target depends on where the manager runs.
 func (k Kind) placesManager() bool { return k.Name == "swarm" }

@@ -37,6 +37,8 @@ func Topics() []Topic {
 		{target.TopicRegion, "Region", "the region of the machines"},
 		{target.TopicDatacenter, "Datacenter", "the datacenter of the machines"},
 		{target.TopicCluster, "Cluster", "the cluster that runs the machines"},
+		{target.TopicContext, "Context", "the context of the kubeconfig"},
+		{target.TopicNamespace, "Namespace", "the namespace of the machines, which must exist"},
 		{target.TopicSize, "Size", "the size of each machine"},
 		{target.TopicImage, "Image", "the image or template that machines start from"},
 		{target.TopicPublicNetwork, "Public network", "the network that gives machines their public addresses"},

@@ -168,7 +168,7 @@ func (a Application) environmentText(d Draft, targetName string) string {
 		t.set(target.Expires, end)
 		t.set(target.Expired, "remove")
 	}
-	if manager := d.Value(TopicManager); !strings.EqualFold(manager, config.LocalManager) {
+	if manager := d.Value(TopicManager); manager != "" && !strings.EqualFold(manager, config.LocalManager) {
 		t.section("The host of the manager. Rules act while yours is off.")
 		t.set(config.KeyManager, manager)
 	}

@@ -169,8 +169,9 @@ type ClaimSpec struct {
 
 // PersistentVolume is the storage behind a claim.
 type PersistentVolume struct {
-	Meta `json:"metadata"`
-	Spec VolumeSpec `json:"spec"`
+	Meta   `json:"metadata"`
+	Spec   VolumeSpec             `json:"spec"`
+	Status struct{ Phase string } `json:"status,omitzero"`
 }
 
 // Resource implements Object.
@@ -178,9 +179,11 @@ func (PersistentVolume) Resource() Resource {
 	return Resource{"", "PersistentVolume", "persistentvolumes", true}
 }
 
-// VolumeSpec says which nodes reach a volume.
+// VolumeSpec describes a volume, and which nodes reach it.
 type VolumeSpec struct {
-	NodeAffinity struct{ Required NodeSelector } `json:"nodeAffinity,omitzero"`
+	StorageClassName string                          `json:"storageClassName,omitempty"`
+	Capacity         Quantities                      `json:"capacity,omitempty"`
+	NodeAffinity     struct{ Required NodeSelector } `json:"nodeAffinity,omitzero"`
 }
 
 // NodeSelector selects the nodes that match one of its terms.

@@ -223,3 +223,12 @@ func (c *Client) Delete(ctx context.Context, o Object) error {
 	}
 	return err
 }
+
+// Stored returns the object with the kind and the name of another one; nil if there is none.
+func (c *Client) Stored(ctx context.Context, like Object) (Object, error) {
+	stored := reflect.New(reflect.TypeOf(like).Elem()).Interface().(Object)
+	if found, err := c.Get(ctx, like.Metadata().Name, stored); !found {
+		return nil, err
+	}
+	return stored, nil
+}

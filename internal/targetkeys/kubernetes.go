@@ -1,0 +1,102 @@
+package targetkeys
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Kubeconfig is the key that names a kubeconfig. Such a file can name programs, which then run on this host.
+const Kubeconfig = "kubernetes.kubeconfig"
+
+var kubernetes = Handler{
+	Name: "kubernetes", Does: "Machines are pods of a Kubernetes cluster.", rules: kubernetesRules,
+	Keys: slices.Concat([]Key{
+		{Name: "kubernetes.context", Example: "production", Does: "The context of the kubeconfig. Without it, the current one."},
+		{
+			Name: "kubernetes.server", Example: "https://cluster.example.org:6443",
+			Does: "The API server of the context. A context that leads to another one is refused.",
+		},
+		{Name: "kubernetes.namespace", Example: "shop", Does: "A namespace that exists. Without it, that of the context."},
+		{
+			Name: Kubeconfig, Type: Path, Example: "~/.kube/production",
+			Does: "The kubeconfig, if it is not that of kubectl. It can run programs, so it needs `roboconf trust`.",
+		},
+		{
+			Name: "kubernetes.service", Default: "ClusterIP", Values: []string{"ClusterIP", "NodePort", "LoadBalancer"},
+			Does: "Where published ports are open: inside the cluster, on every node, or at a load balancer.",
+		},
+		{
+			Name: "kubernetes.storage-class", Example: "standard",
+			Does: "The storage class of new volumes. Without it, the default of the cluster.",
+		},
+		{
+			Name: "kubernetes.pull-secret", Type: Words, Example: "registry",
+			Does: "The Secrets of the namespace with which nodes pull images, separated by commas.",
+		},
+		{Name: "engine.constraint", Example: "disk=ssd", Does: "The nodes on which machines can run."},
+	}, Cluster, []Key{
+		{Name: "kubernetes.manager.image", Example: "debian:bookworm", Does: "The image of the manager's pod."},
+		{Name: "kubernetes.manager.cpus", Type: Amount, Default: "0.25", Does: "The processors of the manager's pod."},
+		{Name: "kubernetes.manager.memory", Default: "512m", Does: "The memory of the manager's pod."},
+		{Name: "kubernetes.manager.storage-class", Example: "standard", Does: "The storage class of the manager's volume."},
+	}),
+}
+
+// The forms of k8s.io/apimachinery/pkg/util/validation. Lengths are left to the API server.
+const (
+	dnsLabel   = `[a-z0-9]([-a-z0-9]*[a-z0-9])?`
+	dnsName    = dnsLabel + `(\.` + dnsLabel + `)*`
+	labelValue = `[A-Za-z0-9]([-\w.]*[A-Za-z0-9])?`
+)
+
+var (
+	namespaceForm = lazyForm(dnsLabel)
+	objectForm    = lazyForm(dnsName)
+	labelForm     = lazyForm(`(` + dnsName + `/)?` + labelValue + `=(` + labelValue + `)?`)
+)
+
+func lazyForm(pattern string) func() *regexp.Regexp {
+	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^` + pattern + `$`) })
+}
+
+func kubernetesRules(t *target) {
+	clusterRules(t)
+	t.webAddress("kubernetes.server")
+	if key := "kubernetes.namespace"; t.has(key) && !namespaceForm().MatchString(t.text(key)) {
+		t.parsed(key, notOfForm("[a-z0-9-]", "my-shop", t.text(key)))
+	}
+	for _, key := range []string{"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret"} {
+		if slices.ContainsFunc(Items(t.text(key)), func(name string) bool { return !objectForm().MatchString(name) }) {
+			t.parsed(key, notOfForm("[a-z0-9.-]", "my-name", t.text(key)))
+		}
+	}
+	for _, key := range t.family("engine.label.") {
+		if label := strings.TrimPrefix(key, "engine.label.") + "=" + t.text(key); !labelForm().MatchString(label) {
+			t.parsed(key, notOfForm("[A-Za-z0-9._-]", "team=my-shop", label))
+		}
+	}
+	// Commands and managers run in different folders.
+	if file := t.text(Kubeconfig); file != "" && !strings.ContainsAny(file[:1], `/~\`) && !strings.Contains(file, ":") {
+		t.parsed(Kubeconfig, notOfForm("/PATH, ~/PATH", "~/.kube/production", file))
+	}
+	_, err := ParseNodeSelector(t.text("engine.constraint"))
+	t.parsed("engine.constraint", err)
+	_, err = ParseMemory(t.text("kubernetes.manager.memory"))
+	t.parsed("kubernetes.manager.memory", err)
+}
+
+// ParseNodeSelector parses the labels that a node of Kubernetes must have: LABEL=VALUE, separated by commas.
+func ParseNodeSelector(text string) (map[string]string, error) {
+	labels := map[string]string{}
+	for _, item := range Items(text) {
+		name, value, found := strings.Cut(item, "=")
+		name, value = strings.TrimSpace(name), strings.TrimSpace(strings.TrimPrefix(value, "="))
+		if !found || !labelForm().MatchString(name+"="+value) {
+			return nil, notOfForm("LABEL=VALUE", "disk=ssd", item)
+		}
+		labels[name] = value
+	}
+	return labels, nil
+}

@@ -1,0 +1,93 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// logTail is how many lines of the past a log begins with.
+const logTail = 200
+
+// Facts implements cluster.Engine.
+func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, err error) {
+	err = h.existing(ctx, "describe the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		pod, waiting, err := c.PodOf(ctx, set)
+		if err != nil {
+			return err
+		}
+		pod = cmp.Or(pod, podOf(set))
+		own := containerOf(pod.Spec)
+		f = cluster.Facts{Kind: "pod " + pod.Name, Image: own.Image, Memory: own.Resources.Limits["memory"].Milli() / 1000}
+		if pod.Spec.NodeName != "" {
+			f.Kind += " on " + pod.Spec.NodeName
+		}
+		if waiting != "" {
+			f.Kind += ", " + waiting
+		}
+		service := &kubeapi.Service{}
+		if _, err = c.Get(ctx, set.Name, service); service.OwnedBy(set) {
+			f.Endpoints = endpoints(service, pod.Status.HostIP)
+		}
+		return err
+	})
+	return f, err
+}
+
+// podOf returns the pod that the controller makes for a StatefulSet.
+func podOf(set *kubeapi.StatefulSet) *kubeapi.Pod {
+	pod := &kubeapi.Pod{Meta: set.Spec.Template.Meta, Spec: set.Spec.Template.Spec}
+	pod.Name = kubeapi.PodName(set.Name)
+	return pod
+}
+
+// endpoints returns the most public address of each port. A load balancer without an address yet has node ports.
+func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
+	for _, p := range s.Spec.Ports {
+		e := cluster.Endpoint{
+			Host: s.Spec.ClusterIP, Port: p.Port, Machine: int(p.TargetPort), Protocol: strings.ToLower(p.Protocol),
+		}
+		if in := s.Status.LoadBalancer.Ingress; len(in) > 0 {
+			e.Host = cmp.Or(in[0].Hostname, in[0].IP)
+		} else if p.NodePort != 0 {
+			e.Host, e.Port = node, p.NodePort
+		}
+		if e.Host != "" {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+// Shell implements cluster.Engine.
+func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, command []string) (int, error) {
+	if len(command) == 0 {
+		command = []string{"bash"} // process 1 needs it too
+	}
+	exit := 0
+	err := h.existing(ctx, "run a command on", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		pod, waiting, err := c.PodOf(ctx, set)
+		if waiting != "" {
+			return errors.New("it does not run, but is " + waiting)
+		}
+		if err == nil {
+			exit, err = c.Exec(ctx, pod.Name, containerName, command, t)
+		}
+		return err
+	})
+	return exit, err
+}
+
+// FollowLog implements cluster.Engine.
+func (h *Handler) FollowLog(ctx context.Context, s target.Spec, after time.Time, take func(time.Time, string)) error {
+	return h.call("read the log of", s, func(c *kubeapi.Client) error {
+		o := kubeapi.LogOptions{Container: containerName, After: after, Tail: logTail, Follow: true}
+		return c.Log(ctx, kubeapi.PodName(nameOf(s.Key)), o, take)
+	})
+}

@@ -1,0 +1,153 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+type differences []target.Difference
+
+func (d *differences) add(what, want, has string) {
+	if want != has {
+		*d = append(*d, target.Difference{What: what, Want: cmp.Or(want, "none"), Has: cmp.Or(has, "none")})
+	}
+}
+
+// Compare implements target.Comparer. It reads the template, because admission may change pods.
+func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Difference, error) {
+	var d differences
+	err := h.existing(ctx, "compare the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		b, err := design(s)
+		if err != nil {
+			return err
+		}
+		d = compareSets(b.statefulSet(), set)
+		if k, labelled := target.KeyOf(set.Annotations); !labelled || k != s.Key {
+			d.add("labels", s.Key.String(), "")
+		}
+		for _, o := range b.parts() {
+			stored, err := c.Stored(ctx, o)
+			if err != nil {
+				return err
+			}
+			what := strings.ToLower(strings.TrimPrefix(o.Resource().Kind, "PersistentVolume"))
+			switch service, is := stored.(*kubeapi.Service); {
+			case stored == nil:
+				d.add(what, o.Metadata().Name, "")
+			case stored.Metadata().Deleted():
+				d.add(what, o.Metadata().Name, "being deleted")
+			case is:
+				d.add("ports", describePorts(b.service()), describePorts(service))
+			}
+		}
+		return nil
+	})
+	return d, err
+}
+
+// parts returns the objects of a machine besides its StatefulSet.
+func (b *blueprint) parts() []kubeapi.Object {
+	all := b.dependents()
+	for _, claim := range b.claims() {
+		all = append(all, claim)
+	}
+	return all
+}
+
+func compareSets(want, has *kubeapi.StatefulSet) (d differences) {
+	if has.Spec.Replicas > 1 {
+		d.add("replicas", "1", fmt.Sprint(has.Spec.Replicas))
+	}
+	wanted, actual := want.Spec.Template.Spec, has.Spec.Template.Spec
+	w, h := containerOf(wanted), containerOf(actual)
+	d.add("image", w.Image, h.Image)
+	for _, name := range []string{"cpu", "memory"} {
+		amount := w.Resources.Limits[name]
+		for _, other := range []kubeapi.Quantity{h.Resources.Limits[name], h.Resources.Requests[name]} {
+			if amount != "" && other.Milli() != amount.Milli() { // some clusters fill in what the target leaves open
+				d.add(name, string(amount), string(other))
+				break
+			}
+		}
+	}
+	d.add("nodes", describeLabels(wanted.NodeSelector), describeLabels(actual.NodeSelector))
+	d.add("mounts", describeMounts(wanted), describeMounts(actual))
+	for _, name := range slices.Sorted(maps.Keys(want.Labels)) {
+		d.add("label "+name, want.Labels[name], has.Labels[name])
+	}
+	return d
+}
+
+// containerOf returns the container of the machine, among those that admission may have added.
+func containerOf(p kubeapi.PodSpec) kubeapi.Container {
+	for _, c := range p.Containers {
+		if c.Name == containerName {
+			return c
+		}
+	}
+	return kubeapi.Container{}
+}
+
+func describeLabels(labels map[string]string) string {
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		all = append(all, name+"="+labels[name])
+	}
+	return strings.Join(all, ", ")
+}
+
+func describeMounts(p kubeapi.PodSpec) string {
+	claims := map[string]string{}
+	for _, m := range containerOf(p).VolumeMounts {
+		for _, v := range p.Volumes {
+			if v.Name == m.Name && v.Claim.ClaimName != "" {
+				claims[m.MountPath] = v.Claim.ClaimName
+			}
+		}
+	}
+	return describeLabels(claims)
+}
+
+func describePorts(s *kubeapi.Service) string {
+	var all []string
+	for _, p := range s.Spec.Ports {
+		port := fmt.Sprintf("%d:%d/%s", p.Port, p.TargetPort, strings.ToLower(p.Protocol))
+		all = append(all, strings.TrimSuffix(port, "/tcp"))
+	}
+	slices.Sort(all)
+	return s.Spec.Type + " " + strings.Join(all, " ")
+}
+
+// Relabel implements target.Relabeler. The pod does not restart.
+func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
+	return h.existing(ctx, "label the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		b, err := design(s)
+		if err != nil {
+			return err
+		}
+		change := kubeapi.Change{Labels: map[string]*string{}, Annotations: map[string]*string{target.LabelExpires: nil}}
+		for name, value := range b.meta().Labels {
+			change.Labels[name] = &value
+		}
+		for name, value := range s.Labels() {
+			change.Annotations[name] = &value
+		}
+		for _, o := range b.dependents() {
+			found, err := c.Get(ctx, set.Name, o)
+			if found && o.Metadata().OwnedBy(set) {
+				err = c.Patch(ctx, o, change)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return c.Patch(ctx, set, change)
+	})
+}

@@ -1,0 +1,209 @@
+// Package kubernetes runs each machine as a StatefulSet of one pod.
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// Name is the value of the property handler.
+const Name = "kubernetes"
+
+// The properties besides those of kubeapi and cluster.
+const (
+	ServiceKey      = "kubernetes.service"
+	StorageClassKey = "kubernetes.storage-class"
+	PullSecretKey   = "kubernetes.pull-secret"
+	ConstraintKey   = "engine.constraint"
+)
+
+// The types of services.
+const (
+	clusterIP    = "ClusterIP"
+	nodePort     = "NodePort"
+	loadBalancer = "LoadBalancer"
+)
+
+// Handler implements cluster.Engine. The zero value is ready for use.
+type Handler struct {
+	// Transport wraps the transport of each client; it may be nil.
+	Transport func(http.RoundTripper) http.RoundTripper
+
+	mu      sync.Mutex
+	clients map[location]*kubeapi.Client
+	writers sync.Map // the values of labelWriter for which a StatefulSet is being created
+}
+
+var _ cluster.Engine = (*Handler)(nil)
+
+// New returns a handler.
+func New() *Handler { return &Handler{} }
+
+var description = sync.OnceValue(func() target.Description { return cloud.Describe(Name, 0) })
+
+// Describe implements target.Handler.
+func (*Handler) Describe() target.Description { return description() }
+
+// Check implements target.Handler.
+func (*Handler) Check(properties map[string]string) []target.Finding {
+	r := cloud.Read(description(), properties)
+	readOptions(r)
+	_, limits := target.LimitsOf(properties, target.Limits{})
+	unknown := slices.DeleteFunc(r.Unknown(), func(f target.Finding) bool {
+		return f.Key == cluster.AgentsKey || f.Key == target.ManagerAddress ||
+			strings.HasPrefix(f.Key, cluster.VariablePrefix)
+	})
+	return slices.Concat(r.Findings(), limits, unknown)
+}
+
+// location has the properties that select a namespace.
+type location struct{ kubeconfig, context, server, namespace string }
+
+func locationOf(properties map[string]string) location {
+	r := target.Read(description(), properties)
+	return location{
+		r.Text(kubeapi.KubeconfigKey), r.Text(kubeapi.ContextKey), r.Text(kubeapi.ServerKey), r.Text(kubeapi.NamespaceKey),
+	}
+}
+
+// Place implements cluster.Engine.
+func (*Handler) Place(properties map[string]string) string {
+	l := locationOf(properties)
+	place := cmp.Or(l.context, l.server, "the current context")
+	if l.namespace != "" {
+		place += ", namespace " + l.namespace
+	}
+	return "Kubernetes (" + place + ")"
+}
+
+func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) {
+	l := locationOf(properties)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if c := h.clients[l]; c != nil {
+		return c, nil
+	}
+	c, err := kubeapi.Connect(properties)
+	if err != nil {
+		return nil, err
+	}
+	if h.Transport != nil {
+		c.HTTP.Transport = h.Transport(c.HTTP.Transport)
+	}
+	if h.clients == nil {
+		h.clients = map[location]*kubeapi.Client{}
+	}
+	h.clients[l] = c
+	return c, nil
+}
+
+// renew reads the kubeconfig again, because the user may have logged in since. It keeps to the same namespace, even if
+// the current context has changed.
+func (h *Handler) renew(l location, old *kubeapi.Client) (*kubeapi.Client, error) {
+	c, err := (&Handler{Transport: h.Transport}).client(map[string]string{
+		kubeapi.KubeconfigKey: l.kubeconfig, kubeapi.ContextKey: old.Context,
+		kubeapi.ServerKey: old.Server, kubeapi.NamespaceKey: old.Namespace,
+	})
+	if err == nil {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.clients[l] = c
+	}
+	return c, err
+}
+
+// Close implements cluster.Engine.
+func (h *Handler) Close() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, c := range h.clients {
+		c.Close()
+	}
+}
+
+// call runs an operation with the client of a machine, and names both in its error. If the credentials are refused, the
+// operation runs once more with new ones.
+func (h *Handler) call(op string, s target.Spec, run func(*kubeapi.Client) error) error {
+	c, err := h.client(s.Properties)
+	if err == nil {
+		err = run(c)
+	}
+	if kubeapi.ReasonOf(err) == kubeapi.Unauthorized {
+		if c, err = h.renew(locationOf(s.Properties), c); err == nil {
+			err = run(c)
+		}
+	}
+	if err == nil {
+		return nil
+	}
+	named := target.Error{Err: err}
+	if e, is := errors.AsType[*target.Error](err); is {
+		named = *e
+	}
+	named.Op, named.Target, named.Scope = op, Name, s.Key.Scope
+	return &named
+}
+
+// Probe implements target.Handler.
+func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
+	s := target.Spec{Properties: properties}
+	return h.call("check the cluster", s, func(c *kubeapi.Client) error {
+		if _, err := design(s); err != nil {
+			return err
+		}
+		if err := checkNamespace(ctx, c); err != nil {
+			return err
+		}
+		return checkRights(ctx, c)
+	})
+}
+
+// checkNamespace uses a dry run, because a Role cannot be expected to allow reading the namespace itself.
+func checkNamespace(ctx context.Context, c *kubeapi.Client) error {
+	err := c.DryRun(ctx, &kubeapi.Secret{Meta: kubeapi.Meta{Name: "roboconf-dry-run"}})
+	if refusal(err) && kubeapi.ReasonOf(err) != kubeapi.NoNamespace {
+		return nil // rights, quota and policies have checks of their own
+	}
+	return err
+}
+
+// refusal reports whether the API server knows the user, and would give the same error again.
+func refusal(err error) bool {
+	e, is := errors.AsType[*target.Error](err)
+	return is && !e.Retry && (e.Class == target.Invalid || e.Code != "" && e.Code != string(kubeapi.Unauthorized))
+}
+
+func checkRights(ctx context.Context, c *kubeapi.Client) error {
+	denied, err := c.Denied(ctx, kubeapi.Rules())
+	if len(denied) == 0 {
+		return err
+	}
+	who := "the manager"
+	if c.Context != "" {
+		who = "the user of the context " + c.Context
+	}
+	return &target.Error{
+		Class: target.Credentials, Code: string(kubeapi.NoRight), Advice: kubeapi.RoleAdvice,
+		Err: fmt.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, few(denied)),
+	}
+}
+
+// few lists the first of some names.
+func few(names []string) string {
+	const most = 6
+	if len(names) > most+1 {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,111 @@
+package kubernetes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// leftoverKind is a kind of objects that a machine can leave.
+type leftoverKind struct {
+	name  string
+	blank func() kubeapi.Object
+	list  func(context.Context, *kubeapi.Client, kubeapi.Selector) ([]kubeapi.Object, error)
+}
+
+func kindOf[T interface{ Resource() kubeapi.Resource }, P interface {
+	*T
+	kubeapi.Object
+}](name string) leftoverKind {
+	list := func(ctx context.Context, c *kubeapi.Client, s kubeapi.Selector) (all []kubeapi.Object, err error) {
+		items, err := kubeapi.List[T](ctx, c, s)
+		for i := range items {
+			all = append(all, P(&items[i]))
+		}
+		return all, err
+	}
+	return leftoverKind{name, func() kubeapi.Object { return P(new(T)) }, list}
+}
+
+const kindVolume = "volume"
+
+// leftoverKinds returns the kinds in the order of their removal.
+func leftoverKinds() []leftoverKind {
+	return []leftoverKind{
+		kindOf[kubeapi.Pod]("pod"), kindOf[kubeapi.Service]("service"), kindOf[kubeapi.Secret]("secret"),
+		kindOf[kubeapi.PersistentVolumeClaim](kindVolume),
+	}
+}
+
+// holder returns the StatefulSet that needs an object; nil if that is a leftover.
+func (w workloads) holder(l target.Leftover) kubeapi.Object {
+	if users := (workloads{sets: w.sets}).users(l.ID); l.Kind == kindVolume && len(users) > 0 {
+		return users[0]
+	}
+	for i := range w.sets {
+		if l.Kind != kindVolume && belongs(&w.sets[i], target.Spec{Key: l.Key}) {
+			return &w.sets[i]
+		}
+	}
+	return nil
+}
+
+// Leftovers implements target.Cleaner.
+func (h *Handler) Leftovers(
+	ctx context.Context, properties map[string]string, domain string,
+) (all []target.Leftover, err error) {
+	err = h.call("list the leftovers", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+		var found []target.Leftover
+		for _, kind := range leftoverKinds() {
+			objects, err := kind.list(ctx, c, inDomain(domain))
+			if err != nil {
+				return err
+			}
+			for _, o := range objects {
+				if k, ours := keyIn(domain, o); ours && !o.Metadata().Deleted() {
+					found = append(found, target.Leftover{
+						Key: k, Origin: target.OriginOf(o.Metadata().Annotations), Kind: kind.name, ID: o.Metadata().Name,
+						Created: o.Metadata().CreationTimestamp, Kept: kind.name == kindVolume,
+					})
+				}
+			}
+		}
+		// They are read last and without a selector, so that new ones and those without labels count too.
+		sets, err := kubeapi.List[kubeapi.StatefulSet](ctx, c, kubeapi.Selector{})
+		if err == nil {
+			all = slices.DeleteFunc(found, func(l target.Leftover) bool { return workloads{sets: sets}.holder(l) != nil })
+		}
+		return err
+	})
+	return all, err
+}
+
+// Remove implements target.Cleaner. It refuses what is in use again.
+func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
+	return h.call("remove the "+l.Kind+" "+l.ID, target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+		kinds := leftoverKinds()
+		at := slices.IndexFunc(kinds, func(k leftoverKind) bool { return k.name == l.Kind })
+		if at < 0 {
+			return &target.Error{Class: target.Invalid, Err: fmt.Errorf("machines of Kubernetes leave no %s", l.Kind)}
+		}
+		o := kinds[at].blank()
+		_, err := c.Get(ctx, l.ID, o)
+		if k, ours := keyIn("", o); err != nil || !ours || k != l.Key {
+			return err
+		}
+		w, err := listWorkloads(ctx, c, kubeapi.Selector{})
+		if err != nil {
+			return err
+		}
+		if users := w.users(l.ID); l.Kind == kindVolume && len(users) > 0 {
+			return inUse(l.ID, users[0])
+		}
+		if set := w.holder(l); set != nil {
+			return busy("the %s needs it", title(set))
+		}
+		return c.Delete(ctx, o)
+	})
+}

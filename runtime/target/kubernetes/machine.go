@@ -1,0 +1,234 @@
+package kubernetes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// The pauses between two looks at a pod that starts, and at one that something hinders.
+const (
+	startingPoll = 500 * time.Millisecond
+	hinderedPoll = 2 * time.Second
+)
+
+// find returns the StatefulSet of a machine; nil if there is none.
+func find(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.StatefulSet, error) {
+	set := &kubeapi.StatefulSet{}
+	if found, err := c.Get(ctx, nameOf(s.Key), set); !found || !belongs(set, s) {
+		return nil, err
+	}
+	return set, nil
+}
+
+// existing is call for a machine that must exist.
+func (h *Handler) existing(
+	ctx context.Context, op string, s target.Spec, run func(*kubeapi.Client, *kubeapi.StatefulSet) error,
+) error {
+	return h.call(op, s, func(c *kubeapi.Client) error {
+		set, err := find(ctx, c, s)
+		if err != nil {
+			return err
+		}
+		if set == nil {
+			return &target.Error{Class: target.NotFound, Err: fmt.Errorf("the StatefulSet %s is gone", nameOf(s.Key))}
+		}
+		return run(c, set)
+	})
+}
+
+func busy(format string, args ...any) error {
+	return &target.Error{Class: target.Conflict, Retry: true, Err: fmt.Errorf(format, args...)}
+}
+
+// Create implements target.Handler. Names follow from the key, so a repeated request cannot double anything.
+func (h *Handler) Create(ctx context.Context, s target.Spec) (target.Machine, error) {
+	m := target.Machine{Key: s.Key}
+	err := h.call("create the machine", s, func(c *kubeapi.Client) error {
+		b, err := design(s)
+		if err != nil {
+			return err
+		}
+		if len(b.Volumes) > 0 {
+			if _, other := h.writers.LoadOrStore(b.dataKey().Token(), true); other {
+				return busy("another machine with the same volumes is being created")
+			}
+			defer h.writers.Delete(b.dataKey().Token())
+		}
+		if err := b.claim(ctx, c); err != nil {
+			return err
+		}
+		set := b.statefulSet()
+		if err := b.ensure(ctx, c, set); err != nil {
+			return err
+		}
+		m.ID, m.Phase = set.Name, target.Creating
+		return b.complete(ctx, c, set)
+	})
+	return m, err
+}
+
+// ensure creates an object unless the machine has it, and replaces it by the stored one. It reads first, because a
+// full quota refuses a creation before the name is looked at.
+func (b *blueprint) ensure(ctx context.Context, c *kubeapi.Client, o kubeapi.Object) error {
+	switch found, err := c.Get(ctx, o.Metadata().Name, o); {
+	case err != nil:
+		return err
+	case !found:
+		return c.Create(ctx, o) // unlike Apply, it cannot take over an object that has appeared since
+	case !belongs(o, b.spec):
+		return taken(o)
+	case o.Metadata().Deleted():
+		return busy("the %s is being deleted", title(o))
+	}
+	return nil
+}
+
+// complete creates the Secret and the Service of a StatefulSet, if they are missing.
+func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+	for _, o := range b.dependents() {
+		stored, err := c.Stored(ctx, o)
+		_, secret := o.(*kubeapi.Secret)
+		switch {
+		case err != nil:
+			return err
+		case stored != nil && stored.Metadata().OwnedBy(set):
+			continue
+		case stored != nil && !belongs(stored, b.spec):
+			return taken(o)
+		case secret && b.spec.UserData == "" && stored != nil:
+			continue
+		case secret && b.spec.UserData == "":
+			return errors.New("the " + title(o) + " with the settings of the agent is gone; replace the machine")
+		}
+		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
+		if err := c.Apply(ctx, o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Observe implements target.Handler.
+func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, error) {
+	m := target.Machine{Key: s.Key}
+	err := h.call("look at the machine", s, func(c *kubeapi.Client) error {
+		set, err := find(ctx, c, s)
+		if err != nil {
+			return err
+		}
+		if set == nil {
+			m, err = remains(ctx, c, s)
+			return err
+		}
+		pod, waiting, err := c.PodOf(ctx, set)
+		if err == nil {
+			m = machineOf(s.Key, set, pod)
+			m.Activity, m.Reason = waiting, waiting
+		}
+		return err
+	})
+	return m, err
+}
+
+// remains returns the state of a machine without a StatefulSet. Its pod may still run.
+func remains(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Machine, error) {
+	m, pod := target.Machine{Key: s.Key}, &kubeapi.Pod{}
+	switch found, err := c.Get(ctx, kubeapi.PodName(nameOf(s.Key)), pod); {
+	case err != nil:
+		return m, err
+	case found && belongs(pod, s):
+		m.ID, m.Phase, m.Activity = nameOf(s.Key), target.Deleting, pod.Obstacle()
+	case s.ID != "": // the API reads its own writes, so it will not appear later
+		m.Phase, m.Reason = target.Absent, "its StatefulSet was deleted"
+	default:
+		m.Phase = target.Absent
+	}
+	return m, nil
+}
+
+func machineOf(k target.Key, set *kubeapi.StatefulSet, pod *kubeapi.Pod) target.Machine {
+	m := target.Machine{Key: k, ID: set.Name, Phase: target.Creating, Origin: target.OriginOf(set.Annotations)}
+	switch {
+	case set.Deleted():
+		m.Phase = target.Deleting
+	case set.Spec.Replicas == 0:
+		m.Phase = target.Stopped
+	case pod != nil && pod.Runs() && pod.OwnedBy(set):
+		m.Phase, m.Address = target.Running, pod.Status.PodIP
+	}
+	return m
+}
+
+// Advance implements target.Handler. It finishes a Create that was cut, and scales a stopped machine up.
+func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	again := startingPoll
+	if seen.Phase == target.Creating {
+		// A missing Secret or claim soon shows as a reason. Until then, the API server is spared the requests.
+		if hindered := strings.Contains(seen.Activity, ": "); !hindered {
+			return false, again, nil
+		}
+		again = hinderedPoll
+	}
+	err := h.existing(ctx, "start the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		b, err := design(s)
+		if err == nil {
+			err = b.complete(ctx, c, set)
+		}
+		if err != nil || set.Spec.Replicas == 1 {
+			return err
+		}
+		if err := b.checkWriters(ctx, c); err != nil {
+			return err
+		}
+		return c.Patch(ctx, set, kubeapi.Change{Replicas: new(1)})
+	})
+	return err == nil && seen.Phase == target.Running, again, err
+}
+
+// Destroy implements target.Handler. Claims stay. A pod is never deleted by force, because its node may still run it.
+func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
+	return h.call("destroy the machine", s, func(c *kubeapi.Client) error {
+		named := kubeapi.Meta{Name: nameOf(s.Key)}
+		pod := &kubeapi.Pod{Meta: kubeapi.Meta{Name: kubeapi.PodName(named.Name)}}
+		for _, o := range []kubeapi.Object{
+			&kubeapi.StatefulSet{Meta: named}, &kubeapi.Service{Meta: named}, &kubeapi.Secret{Meta: named}, pod,
+		} {
+			found, err := c.Get(ctx, o.Metadata().Name, o)
+			// An owned pod is left to the garbage collector, because a late controller would make another one.
+			if found && belongs(o, s) && (o != pod || len(pod.OwnerReferences) == 0) {
+				err = c.Delete(ctx, o)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// List implements target.Handler.
+func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
+	var all []target.Machine
+	err := h.call("list the machines", target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+		w, err := listWorkloads(ctx, c, inDomain(domain))
+		for _, set := range w.sets {
+			var pod *kubeapi.Pod
+			name := kubeapi.PodName(set.Name)
+			if at := slices.IndexFunc(w.pods, func(p kubeapi.Pod) bool { return p.Name == name }); at >= 0 {
+				pod = &w.pods[at]
+			}
+			if k, ours := keyIn(domain, &set); ours && set.Name == nameOf(k) {
+				all = append(all, machineOf(k, &set, pod))
+			}
+		}
+		return err
+	})
+	return all, err
+}

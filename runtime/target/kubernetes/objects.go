@@ -1,0 +1,241 @@
+package kubernetes
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cloud"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// Values of labels are short and take no slash. So labels have hashes, and annotations have target.Spec.Labels.
+const (
+	labelRole   = "rbc.role"
+	roleMachine = "machine"
+	// labelWriter is the same for all pods that would mount the same claims.
+	labelWriter = "rbc.writer"
+	labelHost   = "kubernetes.io/hostname"
+)
+
+const (
+	// nameLimit leaves room for the hash that the controller appends in the label controller-revision-hash.
+	nameLimit     = 52
+	containerName = "machine"
+	// The default of --service-node-port-range.
+	firstNodePort, lastNodePort = 30000, 32767
+)
+
+func nameOf(k target.Key) string { return k.Name(nameLimit) }
+
+func domainLabel(domain string) string { return target.Key{Domain: domain}.Token() }
+
+// inDomain selects the objects of the machines of a domain, or of all for "".
+func inDomain(domain string) kubeapi.Selector {
+	s := kubeapi.Selector{Labels: labelRole + "=" + roleMachine}
+	if domain != "" {
+		s.Labels += "," + target.LabelDomain + "=" + domainLabel(domain)
+	}
+	return s
+}
+
+// keyIn returns the key of an object of a machine of a domain, or of any for "".
+func keyIn(domain string, o kubeapi.Object) (target.Key, bool) {
+	k, labelled := target.KeyOf(o.Metadata().Annotations)
+	return k, labelled && o.Metadata().Labels[labelRole] == roleMachine && (domain == "" || k.Domain == domain)
+}
+
+// belongs reports whether an object was made for a machine, also after its labels were removed.
+func belongs(o kubeapi.Object, s target.Spec) bool {
+	switch o := o.(type) {
+	case *kubeapi.StatefulSet:
+		return o.Spec.Selector.MatchLabels[target.LabelToken] == s.Key.Token() // a selector cannot change
+	case *kubeapi.PersistentVolumeClaim:
+		return s.Owns(o.Annotations)
+	}
+	m := o.Metadata()
+	return cmp.Or(m.Annotations[target.LabelToken], m.Labels[target.LabelToken]) == s.Key.Token()
+}
+
+func title(o kubeapi.Object) string { return o.Resource().Kind + " " + o.Metadata().Name }
+
+func taken(o kubeapi.Object) error {
+	return &target.Error{
+		Class: target.Conflict, Advice: "remove it, or use another namespace",
+		Err: fmt.Errorf("the %s exists, but was not made for this machine", title(o)),
+	}
+}
+
+// options are the properties that only Kubernetes has.
+type options struct {
+	serviceType, storageClass string
+	pullSecrets               []string
+	nodes                     map[string]string
+}
+
+func readOptions(r *target.Reader) options {
+	nodes, _ := targetkeys.ParseNodeSelector(r.Text(ConstraintKey)) // cloud.Read has reported it
+	return options{
+		serviceType: r.OneOf(ServiceKey, clusterIP, nodePort, loadBalancer), storageClass: r.Text(StorageClassKey),
+		pullSecrets: r.List(PullSecretKey), nodes: nodes,
+	}
+}
+
+// Place gives a pod the node selector and the pull secrets of a target.
+func Place(pod *kubeapi.PodSpec, properties map[string]string) {
+	readOptions(target.Read(description(), properties)).place(pod)
+}
+
+func (o options) place(pod *kubeapi.PodSpec) {
+	pod.NodeSelector = o.nodes
+	for _, name := range o.pullSecrets {
+		pod.ImagePullSecrets = append(pod.ImagePullSecrets, kubeapi.Named{Name: name})
+	}
+}
+
+// blueprint builds the objects of a machine.
+type blueprint struct {
+	options
+	cluster.Workload
+	spec target.Spec
+}
+
+func design(s target.Spec) (*blueprint, error) {
+	if strings.Count(s.Key.Scope, "/") > 1 {
+		return nil, &target.Error{Class: target.Invalid, Err: errors.New("a pod cannot run inside another machine")}
+	}
+	r := cloud.Read(description(), s.Properties)
+	w, err := cluster.WorkloadOf(s)
+	b := &blueprint{readOptions(r), w, s}
+	return b, cmp.Or(r.Err("", ""), err)
+}
+
+func (b *blueprint) metaFor(name string, s target.Spec) kubeapi.Meta {
+	labels := map[string]string{"app.kubernetes.io/managed-by": "roboconf"}
+	maps.Copy(labels, b.Labels)
+	labels[labelRole], labels[target.LabelToken] = roleMachine, s.Key.Token()
+	labels[target.LabelDomain] = domainLabel(s.Key.Domain)
+	return kubeapi.Meta{Name: name, Labels: labels, Annotations: s.Labels()}
+}
+
+func (b *blueprint) meta() kubeapi.Meta { return b.metaFor(nameOf(b.spec.Key), b.spec) }
+
+func (b *blueprint) selector() map[string]string {
+	return map[string]string{target.LabelToken: b.spec.Key.Token()}
+}
+
+func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
+	// The template has no origin, because a new expiry must not make a new revision.
+	t := kubeapi.PodTemplate{Meta: b.metaFor("", target.Spec{Key: b.spec.Key}), Spec: b.pod()}
+	if len(b.Volumes) > 0 { // ReadWriteOnce alone lets the pods of one node share a claim
+		writer := map[string]string{labelWriter: b.dataKey().Token()}
+		maps.Copy(t.Meta.Labels, writer)
+		t.Spec.Affinity.PodAntiAffinity.Required = []kubeapi.AffinityTerm{
+			{LabelSelector: kubeapi.LabelSelector{MatchLabels: writer}, TopologyKey: labelHost},
+		}
+	}
+	return &kubeapi.StatefulSet{Meta: b.meta(), Spec: kubeapi.StatefulSetSpec{
+		Replicas: 1, ServiceName: nameOf(b.spec.Key), Selector: kubeapi.LabelSelector{MatchLabels: b.selector()},
+		Template: t, UpdateStrategy: kubeapi.Typed{Type: "OnDelete"},
+	}}
+}
+
+func (b *blueprint) pod() kubeapi.PodSpec {
+	amounts := kubeapi.Quantities{}
+	if b.MilliCPU > 0 {
+		amounts["cpu"] = kubeapi.Milli(b.MilliCPU)
+	}
+	if b.Memory > 0 {
+		amounts["memory"] = kubeapi.Bytes(b.Memory)
+	}
+	c := kubeapi.Container{
+		Name: containerName, Image: b.Image, Command: b.Command,
+		Resources:    kubeapi.Resources{Requests: amounts, Limits: amounts},
+		VolumeMounts: []kubeapi.Mount{{Name: "settings", MountPath: path.Dir(cluster.SettingsFile), ReadOnly: true}},
+	}
+	p := kubeapi.PodSpec{
+		AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false),
+		TerminationGracePeriodSeconds: int(cluster.Grace / time.Second),
+		SecurityContext:               kubeapi.SecurityContext{RunAsUser: new(0), RunAsGroup: new(0)},
+		Volumes: []kubeapi.Volume{
+			{Name: "settings", Secret: kubeapi.SecretSource{SecretName: nameOf(b.spec.Key), DefaultMode: 0o400}},
+		},
+	}
+	for i, claim := range b.claims() {
+		name := "volume-" + strconv.Itoa(i+1)
+		p.Volumes = append(p.Volumes, kubeapi.Volume{Name: name, Claim: kubeapi.ClaimSource{ClaimName: claim.Name}})
+		// Databases refuse a folder with the lost+found of a new file system.
+		c.VolumeMounts = append(c.VolumeMounts, kubeapi.Mount{Name: name, MountPath: b.Volumes[i].Folder, SubPath: "data"})
+	}
+	b.place(&p)
+	p.Containers = []kubeapi.Container{c}
+	return p
+}
+
+func (b *blueprint) secret() *kubeapi.Secret {
+	return &kubeapi.Secret{Meta: b.meta(), Data: map[string][]byte{path.Base(cluster.SettingsFile): []byte(b.Settings)}}
+}
+
+// service returns nil for a machine without ports. A port that the model binds to loopback is never made public.
+func (b *blueprint) service() *kubeapi.Service {
+	var ports []kubeapi.ServicePort
+	for _, p := range b.Ports {
+		port := kubeapi.ServicePort{
+			Protocol: strings.ToUpper(p.Protocol), Port: int(cmp.Or(p.Host, p.Machine)),
+			TargetPort: kubeapi.PortNumber(p.Machine),
+		}
+		port.Name = p.Protocol + "-" + strconv.Itoa(port.Port)
+		if b.serviceType == nodePort && p.Host >= firstNodePort && p.Host <= lastNodePort {
+			port.NodePort = port.Port
+		}
+		if !slices.Contains(ports, port) && (b.serviceType == clusterIP || !p.Address.IsLoopback()) {
+			ports = append(ports, port)
+		}
+	}
+	if ports == nil {
+		return nil
+	}
+	spec := kubeapi.ServiceSpec{Type: b.serviceType, Selector: b.selector(), Ports: ports}
+	return &kubeapi.Service{Meta: b.meta(), Spec: spec}
+}
+
+// dependents returns the objects that the StatefulSet owns.
+func (b *blueprint) dependents() []kubeapi.Object {
+	if service := b.service(); service != nil {
+		return []kubeapi.Object{b.secret(), service}
+	}
+	return []kubeapi.Object{b.secret()}
+}
+
+// dataKey is the same for all machines that own the same volumes, see target.Spec.Owns.
+func (b *blueprint) dataKey() target.Key {
+	k := b.spec.Key
+	if k.Gen = 0; b.spec.Origin.Environment != "" {
+		k.Domain = "@" + b.spec.Origin.Environment
+	}
+	return k
+}
+
+// claims returns one claim for each of Volumes. Claims have no generation, no expiry and no owner.
+func (b *blueprint) claims() (all []*kubeapi.PersistentVolumeClaim) {
+	s := b.spec
+	s.Key.Gen, s.Origin.Expires = 0, time.Time{}
+	for _, v := range b.Volumes {
+		k := b.dataKey()
+		k.Scope += "/" + v.Name
+		all = append(all, &kubeapi.PersistentVolumeClaim{Meta: b.metaFor(nameOf(k), s), Spec: kubeapi.ClaimSpec{
+			AccessModes: []string{"ReadWriteOnce"}, StorageClassName: b.storageClass,
+			Resources: kubeapi.Resources{Requests: kubeapi.Quantities{"storage": kubeapi.Bytes(int64(v.GB) << 30)}},
+		}})
+	}
+	return all
+}

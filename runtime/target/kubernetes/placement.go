@@ -1,0 +1,242 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+const (
+	// noProvisioner is the provisioner of a class whose volumes an administrator makes.
+	noProvisioner = "kubernetes.io/no-provisioner"
+	// selectedNode is the annotation with the node for which the volume of a claim was provisioned.
+	selectedNode = "volume.kubernetes.io/selected-node"
+)
+
+// storage is what the cluster has for claims. A list is nil if the user may not read it.
+type storage struct {
+	classes []kubeapi.StorageClass
+	volumes []kubeapi.PersistentVolume // the smallest first
+}
+
+func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error) {
+	s = &storage{}
+	if s.classes, err = visible[kubeapi.StorageClass](ctx, c); err == nil {
+		s.volumes, err = visible[kubeapi.PersistentVolume](ctx, c)
+	}
+	slices.SortStableFunc(s.volumes, func(a, b kubeapi.PersistentVolume) int {
+		return cmp.Compare(a.Spec.Capacity["storage"].Milli(), b.Spec.Capacity["storage"].Milli())
+	})
+	return s, err
+}
+
+func (r *review) checkVolumes(ctx context.Context) (err error) {
+	var s *storage
+	for _, it := range r.items {
+		claim, is := cmp.Or(it.stored, it.object).(*kubeapi.PersistentVolumeClaim)
+		if !is || it.err != nil {
+			continue
+		}
+		if s == nil {
+			if s, err = readStorage(ctx, r.client); err != nil {
+				return err
+			}
+		}
+		if it.stored != nil && it.machine != nil {
+			r.checkKept(it, claim)
+		}
+		if claim.Spec.VolumeName == "" {
+			r.checkSupply(it.who, claim, s)
+		} else {
+			r.checkBound(it, claim, s)
+		}
+	}
+	return nil
+}
+
+// checkKept checks a claim that exists.
+func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
+	for _, user := range r.running.users(claim.Name) {
+		if user.Metadata().Annotations[target.LabelDomain] != it.machine.spec.Key.Domain {
+			r.block(it.who, "%s", reason(inUse(claim.Name, user)))
+			break
+		}
+	}
+	want := it.object.(*kubeapi.PersistentVolumeClaim).Spec
+	if size := claim.Spec.Resources.Requests["storage"]; size.Milli() < want.Resources.Requests["storage"].Milli() {
+		r.warn(it.who, "the kept volume %s stays at %s", claim.Name, size)
+	}
+	if class := claim.Spec.StorageClassName; cmp.Or(want.StorageClassName, class) != class {
+		r.warn(it.who, "the kept volume %s stays in the storage class %q", claim.Name, class)
+	}
+}
+
+// checkSupply checks that a claim will get a volume. A dry run accepts any class.
+func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s *storage) {
+	name, size := claim.Spec.StorageClassName, claim.Spec.Resources.Requests["storage"]
+	class := slices.IndexFunc(s.classes, func(c kubeapi.StorageClass) bool { return c.Name == name })
+	problem := "the storage class " + name + " does not exist"
+	switch {
+	case name == "":
+		problem = "the cluster has no default storage class"
+	case s.classes == nil:
+		r.notes.add("", "not checked, for lack of rights on the cluster: whether the storage class "+name+
+			" exists, and binds volumes to one node")
+		return
+	case class >= 0 && s.classes[class].Provisioner != noProvisioner:
+		if provisioner := s.classes[class].Provisioner; strings.Contains(provisioner, "local") ||
+			strings.Contains(provisioner, "hostpath") {
+			r.warn(who, "volumes of %s probably stay on one node; a pod then waits while its node is away", provisioner)
+		}
+		return
+	case class >= 0:
+		problem = "the storage class " + name + " creates no volumes"
+	}
+	free := slices.IndexFunc(s.volumes, func(v kubeapi.PersistentVolume) bool {
+		return v.Status.Phase == "Available" && v.Spec.StorageClassName == name &&
+			v.Spec.Capacity["storage"].Milli() >= size.Milli()
+	})
+	switch {
+	case s.volumes == nil:
+		r.warn(who, "%s, so an administrator must provide a volume of %s; or set %s", problem, size, StorageClassKey)
+	case free < 0:
+		r.block(who, "%s, and no volume of %s is free; set %s, or have one made", problem, size, StorageClassKey)
+	default:
+		if hostOf(s.volumes[free]) != "" {
+			r.warn(who, "the volume will be bound to one node, so the pod waits while that node is drained or away")
+		}
+		s.volumes = slices.Delete(s.volumes, free, free+1)
+	}
+}
+
+// hostOf returns the only node that reaches a volume; "" if there may be more.
+func hostOf(v kubeapi.PersistentVolume) string {
+	if terms := v.Spec.NodeAffinity.Required.NodeSelectorTerms; len(terms) == 1 {
+		for _, e := range terms[0].MatchExpressions {
+			if e.Key == labelHost && e.Operator == "In" && len(e.Values) == 1 {
+				return e.Values[0]
+			}
+		}
+	}
+	return ""
+}
+
+// checkBound checks that a machine can run where its kept volume is.
+func (r *review) checkBound(it *item, claim *kubeapi.PersistentVolumeClaim, s *storage) {
+	at := slices.IndexFunc(s.volumes, func(v kubeapi.PersistentVolume) bool { return v.Name == claim.Spec.VolumeName })
+	switch node := claim.Annotations[selectedNode]; {
+	case claim.Status.Phase == "Lost":
+		r.block(it.who, "the storage behind the volume %s is gone; restore it, or remove the claim", claim.Name)
+	case at < 0 && node != "":
+		r.warn(it.who, "the volume %s was made for the node %s, and may be bound to it", claim.Name, node)
+	case at < 0:
+		r.notes.add(it.who, "not checked, for lack of rights on the cluster: whether the kept volume is bound to one node")
+	case hostOf(s.volumes[at]) != "":
+		node = hostOf(s.volumes[at])
+		isHost := func(n kubeapi.Node) bool { return n.Labels[labelHost] == node }
+		if r.nodes != nil && !slices.ContainsFunc(r.eligible(cmp.Or(it.machine, &blueprint{}).nodes), isHost) {
+			r.block(it.who, "the volume %s is bound to the node %s, which is gone, cordoned, or excluded by %s",
+				claim.Name, node, ConstraintKey)
+			return
+		}
+		r.warn(it.who, "the volume %s is bound to the node %s, so the pod waits while that node is drained or away",
+			claim.Name, node)
+	}
+}
+
+// eligible returns the nodes that have some labels and are not cordoned.
+func (r *review) eligible(labels map[string]string) []kubeapi.Node {
+	return slices.DeleteFunc(slices.Clone(r.nodes), func(n kubeapi.Node) bool {
+		for name, value := range labels {
+			if has, found := n.Labels[name]; !found || has != value {
+				return true
+			}
+		}
+		return n.Spec.Unschedulable
+	})
+}
+
+// checkPods checks what a dry run does not: nodes, images and their secrets.
+func (r *review) checkPods(ctx context.Context) error {
+	var secrets []string
+	for _, it := range r.items {
+		if pod, is := it.object.(*kubeapi.Pod); is && it.stored == nil {
+			r.checkNodes(it.who, pod)
+		}
+		if it.machine != nil {
+			secrets = append(secrets, it.machine.pullSecrets...)
+		}
+	}
+	slices.Sort(secrets)
+	for _, name := range slices.Compact(secrets) {
+		if found, err := r.client.Get(ctx, name, &kubeapi.Secret{}); err != nil {
+			return err
+		} else if !found {
+			r.block("", "the namespace %s has no Secret %s; create it, or correct %s", r.client.Namespace, name, PullSecretKey)
+		}
+	}
+	return nil
+}
+
+// checkNodes only warns, because an autoscaler may add nodes, and nodes may pull images.
+func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
+	nodes := r.eligible(pod.Spec.NodeSelector)
+	if r.nodes != nil && len(nodes) == 0 {
+		r.warn(who, "no node takes the pod: all are cordoned, or lack the labels of %s", ConstraintKey)
+	}
+	for _, c := range pod.Spec.Containers {
+		for _, name := range []string{"cpu", "memory"} {
+			need := c.Resources.Requests[name]
+			fits := func(n kubeapi.Node) bool { return n.Status.Allocatable[name].Milli() >= need.Milli() }
+			if len(nodes) > 0 && !slices.ContainsFunc(nodes, fits) {
+				r.warn(who, "no node has %s of %s, so the pod waits for a larger one", need, name)
+			}
+		}
+		r.checkImage(c.Image, nodes)
+	}
+}
+
+func (r *review) checkImage(image string, nodes []kubeapi.Node) {
+	for _, pod := range r.running.pods {
+		if strings.HasPrefix(pod.Obstacle(), "waiting for the image "+image+" ") {
+			r.warn("", "the node %s cannot pull the image %s for the pod %s; check its name and %s",
+				pod.Spec.NodeName, image, pod.Name, PullSecretKey)
+			return
+		}
+	}
+	var lacking []string
+	for _, n := range nodes {
+		if !hasImage(n, image) {
+			lacking = append(lacking, n.Name)
+		}
+	}
+	if r.nodes == nil {
+		r.notes.add("", "not checked, for lack of rights on the cluster: whether nodes have room, and the image "+image)
+	} else if lacking != nil {
+		r.warn("", "the image %s is not listed on %s; whether it can be pulled shows only when a pod starts",
+			image, few(lacking))
+	}
+}
+
+// hasImage compares with the full names that a node reports, by default for its 50 largest images.
+func hasImage(n kubeapi.Node, image string) bool {
+	_, digest, pinned := strings.Cut(image, "@")
+	if !strings.Contains(image[strings.LastIndex(image, "/")+1:], ":") {
+		image += ":latest"
+	}
+	short := func(name string) string {
+		return strings.TrimPrefix(strings.TrimPrefix(name, "docker.io/"), "library/")
+	}
+	for _, stored := range n.Status.Images {
+		for _, name := range stored.Names {
+			if short(name) == short(image) || pinned && strings.HasSuffix(name, "@"+digest) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,72 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// Propose implements target.Proposer. It accepts a user without rights, who needs the environment to print the Role.
+func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target.Proposal, err error) {
+	ask := func(topic target.Topic, usual string, choices ...target.Choice) string {
+		q := target.Question{Topic: topic, Value: cmp.Or(answers[topic], usual), Choices: choices}
+		q.Optional = topic == target.TopicImage
+		p.Questions = append(p.Questions, q)
+		return q.Value
+	}
+	contexts, current, err := kubeapi.Contexts()
+	if err != nil {
+		return p, err
+	}
+	if len(contexts) == 1 {
+		current = contexts[0].Value
+	}
+	chosen := map[string]string{
+		kubeapi.ContextKey:   ask(target.TopicContext, current, contexts...),
+		kubeapi.NamespaceKey: answers[target.TopicNamespace],
+	}
+	c, err := h.client(chosen)
+	if err != nil {
+		return p, err
+	}
+	err = h.call("check the cluster", target.Spec{Properties: chosen}, func(c *kubeapi.Client) error {
+		return checkNamespace(ctx, c)
+	})
+	if err == nil || kubeapi.ReasonOf(err) == kubeapi.NoNamespace {
+		ask(target.TopicNamespace, c.Namespace)
+	}
+	if err != nil {
+		return p, err
+	}
+	image := ask(target.TopicImage, "", target.Choice{Value: cluster.StockImage})
+	service, err := serviceFor(ask(target.TopicPublish, "none", target.Choice{Value: "none", Detail: clusterIP},
+		target.Choice{Value: nodePort}, target.Choice{Value: loadBalancer}))
+	p.Settings = []target.Setting{
+		{Key: kubeapi.ContextKey, Value: c.Context},
+		{Key: kubeapi.ServerKey, Value: c.Server},
+		{Key: kubeapi.NamespaceKey, Value: c.Namespace},
+		{Key: ServiceKey, Value: service},
+	}
+	if image != "" {
+		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})
+	}
+	return p, err
+}
+
+// serviceFor returns the type of services for an answer to TopicPublish.
+func serviceFor(answer string) (string, error) {
+	switch strings.ToLower(answer) {
+	case "none", "clusterip":
+		return clusterIP, nil
+	case "nodeport", "host": // the second is the word of Swarm
+		return nodePort, nil
+	case "loadbalancer":
+		return loadBalancer, nil
+	}
+	return "", fmt.Errorf("write none, NodePort or LoadBalancer, not %q", answer)
+}

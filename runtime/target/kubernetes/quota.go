@@ -1,0 +1,116 @@
+package kubernetes
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// one is the usage of one object, in thousandths like all amounts here.
+const one = 1000
+
+// checkQuotas sums the new objects, because dry runs do not add up.
+func (r *review) checkQuotas(ctx context.Context) error {
+	quotas, err := kubeapi.List[kubeapi.ResourceQuota](ctx, r.client, kubeapi.Selector{})
+	exceeded := false
+	for _, q := range quotas {
+		needs := map[string]int64{}
+		for _, it := range r.items {
+			if it.stored == nil && covers(q.Spec, it.object) {
+				addUsage(needs, it.object)
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(q.Spec.Hard)) {
+			if left := max(0, q.Spec.Hard[name].Milli()-q.Status.Used[name].Milli()); needs[name] > left {
+				exceeded = true
+				r.block("", "the quota %s has %s of %s %s left, but the plan needs %s; ask for less, or have it raised",
+					q.Name, amount(name, left), q.Spec.Hard[name], name, amount(name, needs[name]))
+			}
+		}
+	}
+	for _, it := range r.items { // a refused pod lacks the defaults of a LimitRange, so the sum may miss it
+		if !exceeded && kubeapi.ReasonOf(it.err) == kubeapi.OverQuota {
+			r.block(it.who, "%s", reason(it.err))
+		}
+	}
+	return err
+}
+
+func amount(name string, milli int64) kubeapi.Quantity {
+	if strings.HasSuffix(name, "memory") || strings.HasSuffix(name, "storage") {
+		return kubeapi.Bytes(milli / one)
+	}
+	return kubeapi.Milli(milli)
+}
+
+// addUsage adds what an object takes, by the names of pkg/quota/v1/evaluator/core in Kubernetes.
+func addUsage(sum map[string]int64, o kubeapi.Object) {
+	kind := o.Resource()
+	sum[kind.Plural] += one
+	sum[strings.TrimSuffix("count/"+kind.Plural+"."+kind.Group, ".")] += one
+	switch o := o.(type) {
+	case *kubeapi.StatefulSet:
+		sum["count/controllerrevisions.apps"] += one
+	case *kubeapi.Pod:
+		for _, c := range o.Spec.Containers {
+			for name, q := range c.Resources.Requests {
+				sum[name] += q.Milli()
+				sum["requests."+name] += q.Milli()
+			}
+			for name, q := range c.Resources.Limits {
+				sum["limits."+name] += q.Milli()
+			}
+		}
+	case *kubeapi.Service:
+		if o.Spec.Type == loadBalancer {
+			sum["services.loadbalancers"] += one
+		}
+		if o.Spec.Type == loadBalancer || o.Spec.Type == nodePort {
+			sum["services.nodeports"] += one * int64(len(o.Spec.Ports))
+		}
+	case *kubeapi.PersistentVolumeClaim:
+		size, class := o.Spec.Resources.Requests["storage"].Milli(), o.Spec.StorageClassName+".storageclass.storage.k8s.io/"
+		sum["requests.storage"] += size
+		sum[class+"requests.storage"] += size
+		sum[class+kind.Plural] += one
+	}
+}
+
+// covers reports whether an object counts for a quota.
+func covers(q kubeapi.QuotaSpec, o kubeapi.Object) bool {
+	scopes := slices.Clone(q.ScopeSelector.MatchExpressions)
+	for _, name := range q.Scopes {
+		scopes = append(scopes, kubeapi.Scope{ScopeName: name, Operator: "Exists"})
+	}
+	pod, is := o.(*kubeapi.Pod)
+	return !slices.ContainsFunc(scopes, func(s kubeapi.Scope) bool { return !is || !inScope(s, pod) })
+}
+
+func inScope(s kubeapi.Scope, pod *kubeapi.Pod) bool {
+	reserves := slices.ContainsFunc(pod.Spec.Containers, func(c kubeapi.Container) bool {
+		return c.Resources.Requests["cpu"]+c.Resources.Requests["memory"] != ""
+	})
+	switch s.ScopeName {
+	case "BestEffort":
+		return !reserves
+	case "NotBestEffort":
+		return reserves
+	case "PriorityClass":
+		return satisfies(pod.Spec.PriorityClassName, pod.Spec.PriorityClassName != "", s.Operator, s.Values)
+	}
+	return s.ScopeName == "NotTerminating"
+}
+
+// satisfies evaluates a requirement of a selector. Other operators than these count as satisfied.
+func satisfies(value string, exists bool, operator string, values []string) bool {
+	switch operator {
+	case "In", "NotIn":
+		return (exists && slices.Contains(values, value)) == (operator == "In")
+	case "Exists", "DoesNotExist":
+		return exists == (operator == "Exists")
+	}
+	return true
+}

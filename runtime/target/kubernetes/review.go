@@ -1,0 +1,237 @@
+package kubernetes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// dryRunsAtOnce is how many objects the API server is asked about at one time.
+const dryRunsAtOnce = 8
+
+// Review implements cluster.Engine.
+func (h *Handler) Review(ctx context.Context, machines []target.Spec) (cluster.Review, error) {
+	return h.ReviewWith(ctx, machines)
+}
+
+// ReviewWith is Review with the objects of the manager, which are in the namespace of the first machine. Those that do
+// not exist are checked like those of machines, count for the quota, and get the defaults of the cluster.
+func (h *Handler) ReviewWith(
+	ctx context.Context, machines []target.Spec, manager ...kubeapi.Object,
+) (all cluster.Review, err error) {
+	for rest := machines; len(rest) > 0 && err == nil; manager = nil {
+		first := locationOf(rest[0].Properties)
+		var here, elsewhere []target.Spec
+		for _, s := range rest {
+			if locationOf(s.Properties) == first {
+				here = append(here, s)
+			} else {
+				elsewhere = append(elsewhere, s)
+			}
+		}
+		var r *review
+		err = h.call("check the cluster", target.Spec{Properties: here[0].Properties}, func(c *kubeapi.Client) error {
+			r = &review{client: c}
+			return r.run(ctx, here, manager)
+		})
+		if rest = elsewhere; err == nil {
+			all.Notes, all.Blockers = append(all.Notes, r.notes.lines()...), append(all.Blockers, r.blockers.lines()...)
+		}
+	}
+	return all, err
+}
+
+// findings are sentences, each with the machines that it is about.
+type findings struct {
+	texts []string
+	about map[string][]string
+}
+
+func (f *findings) add(who, text string) {
+	if f.about == nil {
+		f.about = map[string][]string{}
+	}
+	if f.about[text] == nil {
+		f.texts = append(f.texts, text)
+	}
+	if !slices.Contains(f.about[text], who) {
+		f.about[text] = append(f.about[text], who)
+	}
+}
+
+const warning = "warning: "
+
+func (f *findings) lines() (all []string) {
+	for _, text := range f.texts {
+		rest, warns := strings.CutPrefix(text, warning)
+		line := strings.TrimPrefix(few(f.about[text])+": "+rest, ": ")
+		if warns {
+			line = warning + line
+		}
+		all = append(all, line)
+	}
+	return all
+}
+
+// review checks the new machines of one namespace.
+type review struct {
+	client          *kubeapi.Client
+	items           []*item
+	running         workloads
+	nodes           []kubeapi.Node // nil if they cannot be read
+	notes, blockers findings
+}
+
+// item is an object that the plan needs.
+type item struct {
+	who     string
+	machine *blueprint     // nil for the manager
+	object  kubeapi.Object // with the defaults of the cluster, if the dry run has passed
+	stored  kubeapi.Object // nil if it is new
+	err     error
+}
+
+func (r *review) warn(who, format string, args ...any) {
+	r.notes.add(who, warning+fmt.Sprintf(format, args...))
+}
+
+func (r *review) block(who, format string, args ...any) {
+	r.blockers.add(who, fmt.Sprintf(format, args...))
+}
+
+// reason returns an error without its operation.
+func reason(err error) string {
+	if e, is := errors.AsType[*target.Error](err); is {
+		return e.Reason()
+	}
+	return err.Error()
+}
+
+func (r *review) run(ctx context.Context, machines []target.Spec, manager []kubeapi.Object) (err error) {
+	if err = checkNamespace(ctx, r.client); err == nil {
+		err = checkRights(ctx, r.client)
+	}
+	if refusal(err) {
+		r.block("", "%s", reason(err))
+		return nil
+	}
+	for _, s := range machines {
+		if b, err := design(s); err != nil {
+			r.block(s.Key.Scope, "%s", reason(err))
+		} else {
+			r.include(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.parts()...))
+		}
+	}
+	r.include("the manager", nil, manager)
+	for _, step := range []func(context.Context) error{r.read, r.dryRun, r.checkQuotas, r.checkVolumes, r.checkPods} {
+		if err == nil {
+			err = step(ctx)
+		}
+	}
+	return err
+}
+
+// include adds objects. A StatefulSet passes although quota or Pod Security refuse its pod, so that is added too.
+func (r *review) include(who string, machine *blueprint, objects []kubeapi.Object) {
+	for _, o := range objects {
+		r.items = append(r.items, &item{who: who, machine: machine, object: o})
+		if set, is := o.(*kubeapi.StatefulSet); is {
+			pod := podOf(set)
+			pod.Spec.ServiceAccountName = "" // it may not exist yet
+			r.items = append(r.items, &item{who: who, machine: machine, object: pod})
+		}
+	}
+}
+
+// visible lists objects outside of the namespace, for which the Role gives no right. Without it, the list is nil.
+func visible[T interface{ Resource() kubeapi.Resource }](ctx context.Context, c *kubeapi.Client) ([]T, error) {
+	all, err := kubeapi.List[T](ctx, c, kubeapi.Selector{})
+	if refusal(err) {
+		return nil, nil
+	}
+	return all, err
+}
+
+func (r *review) read(ctx context.Context) (err error) {
+	if r.running, err = listWorkloads(ctx, r.client, kubeapi.Selector{}); err == nil {
+		r.nodes, err = visible[kubeapi.Node](ctx, r.client)
+	}
+	return err
+}
+
+func (r *review) dryRun(ctx context.Context) error {
+	var work sync.WaitGroup
+	slots := make(chan struct{}, dryRunsAtOnce)
+	for _, it := range r.items {
+		slots <- struct{}{}
+		work.Go(func() {
+			if it.stored, it.err = r.client.Stored(ctx, it.object); it.stored == nil && it.err == nil {
+				it.err = r.client.DryRun(ctx, it.object)
+			}
+			<-slots
+		})
+	}
+	work.Wait()
+	for _, it := range r.items {
+		switch why := kubeapi.ReasonOf(it.err); {
+		case it.stored != nil && it.machine != nil && !belongs(it.stored, it.machine.spec):
+			r.block(it.who, "%s", reason(taken(it.stored)))
+		case it.err == nil, why == kubeapi.OverQuota: // checkQuotas has the sum
+		case why == kubeapi.NotFound: // a binding to a Role that is new too
+		case refusal(it.err):
+			r.block(it.who, "the cluster refuses the %s: %s", it.object.Resource().Kind, reason(it.err))
+		default:
+			return it.err
+		}
+	}
+	r.listObjects()
+	r.checkPorts()
+	return nil
+}
+
+// listObjects names what is created for machines, in one line for each kind.
+func (r *review) listObjects() {
+	var kinds findings
+	for _, it := range r.items {
+		if _, pod := it.object.(*kubeapi.Pod); !pod && it.stored == nil && it.machine != nil {
+			kinds.add(it.object.Metadata().Name, it.object.Resource().Kind)
+		}
+	}
+	for _, kind := range kinds.texts {
+		r.notes.add("", fmt.Sprintf("creates in the namespace %s: %s %s", r.client.Namespace, kind, few(kinds.about[kind])))
+	}
+}
+
+// checkPorts says who reaches the ports. It reads the blueprints, because a dry run invents node ports.
+func (r *review) checkPorts() {
+	fixed := map[int]string{}
+	for _, it := range r.items {
+		if _, is := it.object.(*kubeapi.Service); !is || it.machine == nil {
+			continue
+		}
+		s := it.machine.service()
+		switch s.Spec.Type {
+		case clusterIP:
+			r.notes.add(it.who, fmt.Sprintf("%s is open only inside the cluster; reach it with kubectl -n %s "+
+				"port-forward service/%s %d, or publish it with %s = NodePort or LoadBalancer",
+				describePorts(s), r.client.Namespace, s.Name, s.Spec.Ports[0].Port, ServiceKey))
+		case nodePort:
+			r.notes.add(it.who, describePorts(s)+" is open on every node, at a port that the status shows")
+		default:
+			r.warn(it.who, "%s is open to all who reach the load balancer, which may cost money", describePorts(s))
+		}
+		for _, p := range s.Spec.Ports {
+			if fixed[p.NodePort] = cmp.Or(fixed[p.NodePort], it.who); p.NodePort != 0 && fixed[p.NodePort] != it.who {
+				r.block(it.who, "%s has the node port %d too; give each machine its own", fixed[p.NodePort], p.NodePort)
+			}
+		}
+	}
+}
