@@ -39,6 +39,8 @@ type Config struct {
 	MaxRecipeBytes int64
 	// ScriptsOnRestart runs the scripts of the target again when the agent process restarts.
 	ScriptsOnRestart bool
+	// EndsWithMachine means that an engine ends the machine with the agent, and may run a second copy of it.
+	EndsWithMachine bool `json:",omitempty"`
 }
 
 // Cascade selects whose recipes run when a parent stops (LC-45).
@@ -67,6 +69,7 @@ const (
 	timerFiles     = "files"
 	timerOffline   = "offline"
 	timerSupersede = "supersede"
+	timerEnding    = "ending"
 	timerRetry     = "retry"
 	timerEndless   = "retry-endless" // replaces timerRetry when all pending retries are unlimited
 )
@@ -84,6 +87,7 @@ type Agent struct {
 	leaving   bool // shutdown requested: no new work is started
 	gone      bool // the goodbye message was sent
 	resetting bool // no heartbeats during a reset (LC-90)
+	ending    ending
 	// firstRules is set while the log of an agent of protocol 0 is replayed. That agent ended no recipe by itself.
 	firstRules bool
 
@@ -135,7 +139,9 @@ func New(c Config, journal *Journal) *Agent {
 // connection later, with fsm.Connected.
 func (a *Agent) Start(now time.Time) []fsm.Effect {
 	effects := []fsm.Effect{fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat}}
-	if a.worksOffline() {
+	if a.replaced {
+		effects = append(effects, fsm.Wait{Timer: timerEnding})
+	} else if a.worksOffline() {
 		effects = append(effects, fsm.Wait{Timer: timerOffline, After: brokerWait})
 	}
 	for _, i := range a.order {
@@ -155,12 +161,20 @@ func (a *Agent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	clear(a.out)
 	a.now, a.dirty, a.out = now, false, append(a.out[:0], fsm.Save{})
 	runs := a.runs
-	a.take(ev)
-	if a.proceed(); a.runs != runs {
-		a.supersedeByQueue()
+	if a.ends() {
+		a.takeEnding(ev)
+	} else {
+		a.take(ev)
 	}
-	if !a.restored && !a.gone {
-		a.answerAwaited()
+	if a.ends() {
+		a.proceedEnding()
+	} else {
+		if a.proceed(); a.runs != runs {
+			a.supersedeByQueue()
+		}
+		if !a.restored && !a.gone {
+			a.answerAwaited()
+		}
 	}
 	if !a.dirty {
 		return a.out[1:]
@@ -181,7 +195,7 @@ func (a *Agent) take(ev fsm.Event) {
 	case fsm.Lost:
 		a.lost()
 	case Stopping:
-		a.stopping()
+		a.stopFor(ev.Reason)
 	case Output:
 		a.printed(ev)
 	default:

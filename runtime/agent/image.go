@@ -122,6 +122,7 @@ func (m *memory) walk(c *jsoncodec.Coder) {
 	jsoncodec.Int(c, "Gen", &m.gen, omitempty)
 	jsoncodec.Map(c, "Bindings", &m.bindings, omitempty, func(prefix string, apps *[]string) { c.Texts(prefix, apps, omitempty) })
 	c.Opt("BootID", &m.bootID)
+	c.Flag("Replaced", &m.replaced, omitempty)
 	m.walkInstances(c)
 	c.Any("Free", &m.free)
 	c.Count("PubSeqs", &m.pubSeqs, omitempty)

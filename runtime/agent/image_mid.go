@@ -26,6 +26,7 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 	c.Flag("Online", &a.online, omitempty)
 	c.Flag("Leaving", &a.leaving, omitempty)
 	c.Flag("Resetting", &a.resetting, omitempty)
+	jsoncodec.Int(c, "Ending", &a.ending, omitempty)
 	c.Flag("Failed", &a.failed, omitempty)
 	c.Flag("Have", &a.have, omitempty)
 	jsoncodec.List(c, "Work", &a.work, omitempty, func(s *step) { s.walk(c) })

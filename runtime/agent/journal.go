@@ -21,13 +21,17 @@ type Journal struct {
 func (a *Agent) Journal() *Journal { return &Journal{kept: a.memory.clone()} }
 
 // Empty reports whether the journal contains nothing, because the agent has no model or was reset.
-func (j *Journal) Empty() bool { return j == nil || j.kept.model == nil && len(j.kept.queue) == 0 }
+func (j *Journal) Empty() bool {
+	return j == nil || j.kept.model == nil && len(j.kept.queue) == 0 && !j.kept.replaced
+}
 
 // restore continues with the state saved by an earlier process (LC-104).
 func (a *Agent) restore(j *Journal) {
-	a.memory = j.kept.clone()
+	if a.memory = j.kept.clone(); a.replaced {
+		return
+	}
 	a.restored = a.model != nil
-	reboot := a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart
+	reboot := a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart || a.bootID == allStopped
 	a.distrustImports()
 	if a.fetching {
 		a.queue = append([]item{{msg: a.current}}, a.queue...)

@@ -18,6 +18,7 @@ type memory struct {
 	gen      int
 	bindings map[string][]string
 	bootID   string
+	replaced bool // see IsReplaced
 
 	kinds  map[string]*kind
 	insts  []instance // by slot

@@ -268,7 +268,9 @@ func (a *Agent) unbind(to message.Target) {
 	case 0:
 	case 1:
 		delete(a.binds, to)
-		a.do(fsm.Unbind{To: to})
+		if !a.cfg.EndsWithMachine { // a successor may need the binding of their common queue
+			a.do(fsm.Unbind{To: to})
+		}
 	default:
 		a.binds[to]--
 	}

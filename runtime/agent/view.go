@@ -72,6 +72,7 @@ func (e Ended) Failed() bool { return e.ExitCode != 0 || e.Error != "" }
 type Cancel struct{ ID uint64 }
 
 // Stopping is an event: the process was asked to end. The agent says goodbye (LC-105).
+// With the reason message.Ended or Replaced, it first stops its instances.
 type Stopping struct{ Reason string }
 
 // Exit is an effect: end the process after the last messages are sent.

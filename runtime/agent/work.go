@@ -149,7 +149,7 @@ func (a *Agent) perform(s step) {
 
 // delivered handles a message from the bus. A few are answered immediately (LC-131), the others are queued (LC-130).
 func (a *Agent) delivered(m *message.Envelope) {
-	if m.Domain != a.cfg.Domain || m.Expired(a.now) {
+	if m.Domain != a.cfg.Domain || m.Expired(a.now) || m.Disk != "" && m.Disk != message.DiskOf(a.cfg.Epoch) {
 		return
 	}
 	switch b := m.Body.(type) {
@@ -162,6 +162,11 @@ func (a *Agent) delivered(m *message.Envelope) {
 	case *message.BlobChunk:
 		a.chunk(b)
 		return
+	case *message.AgentReset:
+		if b.Epoch == a.cfg.Epoch && (b.Replaced || a.cfg.EndsWithMachine) {
+			a.replace()
+			return
+		}
 	}
 	a.dirty = true
 	if !a.remember(m.ID) {
@@ -232,7 +237,9 @@ func (a *Agent) dispatchRare(m *message.Envelope) {
 			a.notify(i, message.Why{Kind: message.WhyReport})
 		}
 	case *message.ExportsResync:
-		a.publishStarted()
+		if a.publishStarted(); b.Imports {
+			a.confirmImports()
+		}
 	case *message.AgentReset:
 		a.reset(b)
 	case *message.ProbesSet:

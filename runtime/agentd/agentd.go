@@ -66,6 +66,8 @@ type Config struct {
 	Timeout          time.Duration // time limit of a recipe without its own; 15 min when zero (PL-70)
 	// Drain is how long a recipe may continue after a shutdown request. Then it is cancelled. 60 s when zero.
 	Drain time.Duration
+	// EndsWithMachine makes a shutdown stop the instances, because the whole machine ends.
+	EndsWithMachine bool
 	// Probes runs the probes of started instances, every ProbeEvery if they do not say it; probe.Every when zero (AU-4).
 	Probes     bool
 	ProbeEvery time.Duration
@@ -173,6 +175,7 @@ func (c *Config) agentConfig() agent.Config {
 		Domain: c.Domain, App: c.App, Scope: c.Scope, Address: c.Address, Epoch: rand.Text(), BootID: c.BootID, Version: c.Version,
 		Heartbeat: c.Heartbeat, ResyncGrace: c.ResyncGrace, Cascade: c.Cascade, OnReboot: c.OnReboot, Transfer: true,
 		MaxRecipeBytes: c.MaxRecipeBytes, ScriptsOnRestart: c.ScriptsOnRestart, Probes: c.Probes,
+		EndsWithMachine: c.EndsWithMachine,
 	}
 	if c.Any == nil {
 		for name := range c.Plugins {
@@ -209,6 +212,7 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 		return nil, left, errors.Join(err, j.Close())
 	}
 	m := c.agentConfig()
+	m.Epoch = message.NextEpoch(left.Config.Epoch, m.Epoch)
 	a := agent.New(m, left.Memory)
 	if err := j.Begin(m, a, c.BootID, left); err != nil {
 		return nil, left, errors.Join(err, j.Close())
@@ -219,7 +223,7 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 	h := &effectHandler{
 		c: c, journal: j, blobs: blobs, watched: &journaledAgent{a: a}, deliveries: map[*messageEnvelope]bus.Delivery{},
 		disk: newTasks(), runs: make(chan agent.Run, 1), keepTempDir: tempDirKeeper(c.Environ),
-		setup: setupState{deadline: time.Now().Add(deviceTimeout)},
+		setup: setupState{deadline: time.Now().Add(deviceTimeout)}, conflicts: make(chan struct{}, 1),
 	}
 	if h.secrets.kept, err = readSecrets(c.path(secretsFile)); err != nil {
 		c.Log.Warn("read the secrets of an earlier process: the manager is asked again", "error", err)
@@ -259,18 +263,26 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 	if h.c.Reset {
 		h.loop.Post(h.resetItself())
 	}
-	if h.bus, err = h.dial(); err != nil {
-		return fmt.Errorf("open the bus of %s: %w", h.c.Scope, err)
+	if !h.watched.a.IsReplaced() {
+		if h.bus, err = h.dial(); err != nil {
+			return fmt.Errorf("open the bus of %s: %w", h.c.Scope, err)
+		}
+		for _, p := range left.Outbox {
+			h.publish(fsm.Publish(p))
+		}
 	}
-	for _, p := range left.Outbox {
-		h.publish(fsm.Publish(p))
+	if h.c.EndsWithMachine {
+		h.all.Go(func() { h.watchConflicts(work) })
 	}
 	h.all.Go(func() { h.disk.run(work) })
 	h.all.Go(func() { h.probes.run(work) })
 	h.all.Go(func() { h.recipes(work) })
 	h.all.Go(func() { h.drain(ctx, work) })
 	h.c.Log.Info("agent started", "domain", h.c.Domain, "dir", h.c.Dir, "address", h.c.Address, "replayed", left.Steps)
-	if err := h.loop.Run(work); err != nil {
+	if err = h.loop.Run(work); err == nil && h.watched.a.IsReplaced() {
+		err = ErrReplaced
+	}
+	if err != nil {
 		return fmt.Errorf("the agent of %s: %w", h.c.Scope, err)
 	}
 	return nil
@@ -295,7 +307,7 @@ func (h *effectHandler) drain(ctx, work context.Context) {
 	case <-ctx.Done():
 	}
 	h.c.Log.Info("shutdown requested")
-	h.loop.Post(agent.Stopping{Reason: "shutdown"})
+	h.loop.Post(agent.Stopping{Reason: h.c.endReason(ctx)})
 	late := time.NewTimer(h.c.Drain)
 	defer late.Stop()
 	select {

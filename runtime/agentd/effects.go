@@ -52,6 +52,8 @@ type effectHandler struct {
 	cancelled  error                             // reason of a cancellation before that start
 	left       leaving                           // the last change of the broker
 
+	conflicts chan struct{} // gets a value for a bus.ErrConflict; capacity 1
+
 	disk     *tasks // reads and writes files
 	probes   *probes
 	services plugin.Supervisor
@@ -195,6 +197,8 @@ func (h *effectHandler) doRare(ctx context.Context, e fsm.Effect) {
 		}
 	case retry:
 		h.sendBacklog()
+	case agent.Disconnect:
+		h.disconnect(ctx)
 	case agent.Adopt:
 		h.services.Adopt(h.newCall(agent.Run{Op: lifecycle.Start, View: e.View}))
 	case agent.CheckFiles:

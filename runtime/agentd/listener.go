@@ -1,6 +1,8 @@
 package agentd
 
 import (
+	"errors"
+
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
@@ -56,4 +58,12 @@ func (l listener) Blocked(reason string) {
 	l.h.c.Log.Warn("the broker accepts no messages: they wait in the agent", "reason", reason)
 }
 
-func (l listener) Failed(err error) { l.h.c.Log.Error("cannot use the broker", "error", err) }
+func (l listener) Failed(err error) {
+	l.h.c.Log.Error("cannot use the broker", "error", err)
+	if errors.Is(err, bus.ErrConflict) {
+		select {
+		case l.h.conflicts <- struct{}{}:
+		default:
+		}
+	}
+}

@@ -126,7 +126,7 @@ func (h *effectHandler) askForSecrets(
 ) ([]message.SealedSecret, error) {
 	s, began := &h.secrets, time.Now()
 	missing := refsOf(s.kept.missing(want.Secrets))
-	if missing == "" && !h.online.Load() {
+	if missing == "" && !h.online.Load() || h.bus == nil { // a replaced agent has no bus
 		return nil, nil
 	}
 	request := &secretRequest{corr: rand.Text(), answer: make(chan *message.SecretGive, 1)}

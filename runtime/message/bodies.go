@@ -107,7 +107,8 @@ type (
 	// InstancesSend requests one InstanceChanged for each instance.
 	InstancesSend struct{}
 	// ExportsResync requests the exports of every started instance (LC-107).
-	ExportsResync struct{}
+	// With Imports, the agent also drops the imports that no exporter confirms.
+	ExportsResync struct{ Imports bool }
 	// BindingChange replaces the applications bound to an external prefix (MS-31).
 	BindingChange struct {
 		Prefix string
@@ -116,8 +117,11 @@ type (
 	// Ping checks that an agent answers.
 	Ping struct{ Text, Nonce string }
 	// AgentReset makes an agent undeploy all instances and delete its state (LC-106). If Epoch is set, only the
-	// process with that epoch obeys.
-	AgentReset struct{ Reason, Epoch string }
+	// process with that epoch obeys. With Replaced it only stops them, because another agent has its machine.
+	AgentReset struct {
+		Reason, Epoch string
+		Replaced      bool
+	}
 )
 
 // MaxWeight is the largest weight of an instance, because the balancers of the catalogue accept no more.
@@ -213,6 +217,7 @@ type (
 const (
 	Shutdown = "shutdown"
 	Released = "released"
+	Ended    = "ended" // the machine ends with the agent, which has stopped its instances
 )
 
 // Outcome is the result of a request.

@@ -1,7 +1,11 @@
 // Package message defines the messages of the runtime with their JSON form.
 package message
 
-import "time"
+import (
+	"cmp"
+	"strings"
+	"time"
+)
 
 // Version is the major version of the envelope.
 const Version = 1
@@ -22,6 +26,21 @@ type From struct {
 	Seq   uint64 `json:"seq"` // from 1, +1 for each message, counted for each epoch and destination
 }
 
+// NextEpoch returns the epoch of an agent process, which begins with the id of its journal. previous is the epoch in
+// that journal, "" for a new one. unique is used by no other process.
+func NextEpoch(previous, unique string) string {
+	return cmp.Or(DiskOf(previous), unique) + "~" + unique
+}
+
+// DiskOf returns the id of the journal in an epoch; "" for an agent of an earlier release. It tells apart two copies of
+// a machine, which have the same settings.
+func DiskOf(epoch string) string {
+	if disk, _, has := strings.Cut(epoch, "~"); has {
+		return disk
+	}
+	return ""
+}
+
 // The senders.
 const (
 	FromManager = "manager"
@@ -40,6 +59,8 @@ type Envelope struct {
 	Trace   string // W3C traceparent
 	Expires time.Time
 	Body    Body
+	// Disk limits a message to the agent with that journal, see DiskOf; "" for any.
+	Disk string
 }
 
 // Expired reports whether a message is too old to be handled.

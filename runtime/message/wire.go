@@ -157,6 +157,7 @@ func (e *Envelope) walk(c *coder) {
 		c.Fail("cause", "%q is not a UUID", e.Cause)
 	}
 	c.Opt("trace", &e.Trace)
+	c.Opt("disk", &e.Disk)
 	c.Time("expires", &e.Expires, omitempty)
 }
 

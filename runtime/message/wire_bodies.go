@@ -51,7 +51,7 @@ func (b *OperationCancel) walk(c *coder) { c.id("request", &b.Request) }
 
 func (b *InstancesSend) walk(*coder) {}
 
-func (b *ExportsResync) walk(*coder) {}
+func (b *ExportsResync) walk(c *coder) { c.Flag("imports", &b.Imports, omitempty) }
 
 func (b *BindingChange) walk(c *coder) {
 	c.Text("prefix", &b.Prefix)
@@ -66,6 +66,7 @@ func (b *Ping) walk(c *coder) {
 func (b *AgentReset) walk(c *coder) {
 	c.Opt("reason", &b.Reason)
 	c.Opt("epoch", &b.Epoch)
+	c.Flag("replaced", &b.Replaced, omitempty)
 }
 
 func (b *AgentHeartbeat) walk(c *coder) {
@@ -93,7 +94,7 @@ func (c *coder) busy(p **Busy) {
 	})
 }
 
-func (b *AgentGoodbye) walk(c *coder) { c.oneOf("reason", &b.Reason, Shutdown, Released) }
+func (b *AgentGoodbye) walk(c *coder) { c.oneOf("reason", &b.Reason, Shutdown, Released, Ended) }
 
 func (b *InstanceChanged) walk(c *coder) {
 	c.path("path", &b.Path)

@@ -37,9 +37,10 @@ import (
 
 // The exit codes of the program.
 const (
-	Fine   = 0
-	Failed = 1 // a runtime error, for instance of the folder or the disk
-	Usage  = 2 // invalid or incomplete settings
+	Fine     = 0
+	Failed   = 1 // a runtime error, for instance of the folder or the disk
+	Usage    = 2 // invalid or incomplete settings
+	Replaced = 3 // another agent has its machine
 )
 
 // Program describes how the agent was called.
@@ -77,6 +78,9 @@ func (p *Program) Run(ctx context.Context) int {
 		switch {
 		case err != nil && errors.Is(err, ctx.Err()): // stopped before the agent started: there is nothing to finish
 			return Fine
+		case errors.Is(err, agentd.ErrReplaced):
+			fmt.Fprintln(p.Err, "roboconf-agent:", err)
+			return Replaced
 		case errors.As(err, &invalid):
 			fmt.Fprintln(p.Err, "roboconf-agent:", err)
 			return Usage
@@ -110,7 +114,8 @@ func (p *Program) once(ctx context.Context, args arguments) (again bool, err err
 		return false, err
 	}
 	defer end()
-	work, stop := context.WithCancel(ctx)
+	work, cancel := context.WithCancelCause(ctx)
+	stop := func() { cancel(agentd.ErrReload) }
 	changed := make(chan bool, 1)
 	go func() { changed <- p.watch(work, stop, args, s) }()
 	err = agentd.Run(work, c)

@@ -52,6 +52,7 @@ func settings() []setting {
 		{name: "max-recipe-bytes", value: "67108864", help: "maximum size of the files of one request, in bytes"},
 		{name: "recipe-timeout", value: "15m", help: "time limit of a recipe without its own"},
 		{name: "drain", value: "60s", help: "how long a recipe may continue after a shutdown request"},
+		{name: "ends-with-machine", value: "false", help: "a shutdown request stops the instances, because the machine ends"},
 		{name: "run-as", help: "user that runs the recipes of an installer: script=app,puppet=root"},
 		{name: "probe-every", value: "10s", help: "time between two checks of a probe without its own"},
 		{name: "probe-delete-anywhere", value: "false", help: "probes may delete files outside of the directory of their instance and of temporary folders"},
@@ -171,6 +172,7 @@ func (v values) config() (agentd.Config, error) {
 		Heartbeat: r.duration("heartbeat"), ResyncGrace: r.duration("resync-grace"), Timeout: r.duration("recipe-timeout"), Drain: r.duration("drain"),
 		ScriptsOnRestart: r.flag("agent-script-on-restart"), MaxRecipeBytes: r.number("max-recipe-bytes"),
 		ProbeEvery: r.duration("probe-every"), DeleteAnywhere: r.flag("probe-delete-anywhere"),
+		EndsWithMachine: r.flag("ends-with-machine"),
 	}
 	if r.choice("cascade", "parent-only", "deepest-first") == "deepest-first" {
 		c.Cascade = agent.DeepestFirst

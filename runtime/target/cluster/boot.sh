@@ -11,7 +11,7 @@ run() {
 	"$@" &
 	child=$!
 	test -z "$over" || kill -TERM $child
-	while wait $child; kill -0 $child 2>/dev/null; do :; done
+	while wait $child; status=$?; kill -0 $child 2>/dev/null; do :; done
 	child=''
 	test -z "$over" || exit 0
 }
@@ -53,5 +53,6 @@ done <"$settings"
 
 while :; do
 	run env -- "${variables[@]}" "$program"
+	test "$status" != 3 || exit 3 # it was replaced; if the engine still wants this copy, it starts an empty one
 	run sleep 1
 done
