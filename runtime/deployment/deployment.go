@@ -286,7 +286,7 @@ func (s *Running) openManager(ctx context.Context) error {
 		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) { return s.about(app).secretValue(uses) },
 		Folder:         func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
 		Webhook:     func(app, key string) (webhook.Hook, error) { return s.about(app).webhook(key) },
-		Environment: s.Environment, Takeover: s.Takeover.forManager(),
+		Environment: s.Environment, Takeover: s.Takeover.forManager(), Restarts: s.Platform().Restarts,
 	}, s.faults.Connect)
 	if err != nil {
 		return s.withAdvice(err)

@@ -47,6 +47,7 @@ const (
 	MustReturn      Code = "must-return"      // the start recipe of Path runs for long
 	Requested       Code = "requested"        // the agent has not begun the request for the state Wanted
 	Queued          Code = "queued"           // the request for Path waits for the Recipe of Other
+	ReplayWaits     Code = "replay-waits"     // the machine of Path has lost its disk again and again
 	Draining        Code = "draining"         // the stop of Path waits for the importers in Other
 	Outdated        Code = "outdated"         // Path needs Upgrade to run what the model says
 )
@@ -85,6 +86,7 @@ const (
 	Loosen   Verb = "loosen"    // make an import of Prefix by Component optional
 	LookInto Verb = "look-into" // find out what failed at Path
 	Revive   Verb = "revive"    // find out why the agent of Path does not answer
+	Await    Verb = "await"     // an engine restarts the machine at Path
 	UseRun   Verb = "use-run"   // give the command of a server as run in the recipe of Component
 )
 
@@ -135,6 +137,14 @@ func (w *why) advise(a Advice) {
 	if !slices.Contains(w.advice, a) {
 		w.advice = append(w.advice, a)
 	}
+}
+
+// adviseSilent gives the advice for a machine whose agent does not answer.
+func (w *why) adviseSilent(machine *manager.Status) {
+	if u := machine.Unreachable; u != nil && u.Restarts {
+		w.advise(Advice{Verb: Await, Path: machine.Path})
+	}
+	w.advise(Advice{Verb: Revive, Path: machine.Path})
 }
 
 // reasons explains one instance.
@@ -199,7 +209,7 @@ func (w *why) machine(s *manager.Status) []Reason {
 			w.advise(Advice{Verb: Start, Path: s.Path})
 			return w.failure(s)
 		}
-		w.advise(Advice{Verb: Revive, Path: s.Path})
+		w.adviseSilent(s)
 		return append([]Reason{{Code: MachineSilent, Path: s.Path, State: s.State, Other: s.Path}}, w.failure(s)...)
 	}
 	return w.working(s)
@@ -276,7 +286,10 @@ func (p *Present) stuck(s *manager.Status) bool {
 // requested explains a request that the agent has not begun.
 func (w *why) requested(s *manager.Status) []Reason {
 	r := Reason{Code: Requested, Path: s.Path, State: s.State, Wanted: *s.Requested}
-	if o := w.ahead(s); o != nil {
+	if !s.Replay.IsZero() {
+		r.Code = ReplayWaits
+		w.advise(Advice{Verb: Start, Path: s.Path})
+	} else if o := w.ahead(s); o != nil {
 		r.Code, r.Other, r.Recipe, r.Lasted = Queued, o.Path, recipeOf(o), w.lasted(o)
 		if w.stuck(o) && !w.explained[o.Path] {
 			r.Behind = w.reasons(o)
@@ -337,7 +350,7 @@ func (w *why) unreachable(s *manager.Status) []Reason {
 	}
 	if machine := w.status(s.Unreachable.Machine); machine != nil {
 		list[0].Behind = w.failure(machine)
-		w.advise(Advice{Verb: Revive, Path: machine.Path})
+		w.adviseSilent(machine)
 	}
 	return list
 }

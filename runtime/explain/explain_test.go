@@ -195,14 +195,14 @@ func TestCatalogue(t *testing.T) {
 	codes := []Code{
 		Unknown, Started, Busy, NotAsked, Stopped, ParentFirst, MachineDown, MachineBusy, MachineSilent, Missing, Gives, OnItsWay,
 		NobodyGives, External, Deadlock, Failed, More, Retried, Done, Unreachable, Withdrawn, UsesUnreachable, SetupFailed,
-		Printed, Crashes, Awaited, ReadyWhen, MustReturn, Requested, Queued, Draining, Outdated, ForOthers,
+		Printed, Crashes, Awaited, ReadyWhen, MustReturn, Requested, Queued, Draining, Outdated, ForOthers, ReplayWaits,
 	}
 	for _, c := range codes {
 		if sentences()[c] == "" {
 			t.Errorf("%s has no sentence", c)
 		}
 	}
-	verbs := []Verb{Start, Deploy, Add, Declare, Bind, Loosen, LookInto, Revive, UseRun, Admit}
+	verbs := []Verb{Start, Deploy, Add, Declare, Bind, Loosen, LookInto, Revive, UseRun, Admit, Await}
 	for _, v := range verbs {
 		if advices()[v] == "" {
 			t.Errorf("%s has no words", v)

@@ -99,6 +99,8 @@ func (p *Present) progressWords(s *manager.Status) []string {
 	switch {
 	case len(s.Draining) > 0:
 		list = append(list, "waits for "+pathWords(s.Draining))
+	case !s.Replay.IsZero():
+		list = append(list, "deployed again after a pause: its machine keeps losing its disk")
 	case Pending(*s):
 		list = append(list, p.queueWords(s)...)
 	case s.State.Transitive():

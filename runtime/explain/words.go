@@ -42,6 +42,7 @@ func sentences() map[Code]string {
 		MustReturn:      "a start recipe must return: a server that stays in the foreground blocks its machine",
 		Requested:       "{request} for {path}: its agent has not answered yet",
 		Queued:          "{path} waits for the {recipe} recipe of {other}",
+		ReplayWaits:     "{path} is deployed again after a pause: its machine keeps losing its disk",
 		Draining:        "{path} is draining: it stops when {other} no longer uses it",
 		Outdated:        "{path} is outdated: {upgrade}",
 	}
@@ -61,6 +62,7 @@ func advices() map[Verb]string {
 		Loosen:   "make the import of {prefix} by {component} optional",
 		LookInto: "look into what failed at {path}",
 		Revive:   "see whether the machine {path} runs and reaches the broker",
+		Await:    "wait until the engine runs {path} again: its instances then come back by themselves",
 		UseRun:   "if it is a server, write its command as run = ... in recipe.properties of {component}",
 	}
 }

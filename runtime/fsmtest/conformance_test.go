@@ -271,6 +271,7 @@ func TestOtherValues(t *testing.T) {
 
 // Conformance 12, LC-92: a heartbeat of a terminated machine is ignored.
 func TestGhosts(t *testing.T) {
+	first := message.NextEpoch("", "epoch-1")
 	b := lamp(t)
 	beat := func(epoch string) {
 		ids := message.NewIDs(fmt.Sprint(epoch, len(b.Sent)), 0)
@@ -282,20 +283,20 @@ func TestGhosts(t *testing.T) {
 	if errs := b.Do(undeploy(vmDB)); errs != nil {
 		t.Fatal(errs)
 	}
-	beat("epoch-1")
+	beat(first)
 	if s := b.State(vmDB); s != lifecycle.Undeploying {
 		t.Errorf("LC-92: a heartbeat makes it %s", s)
 	}
 	b.Settle()
 	sent := len(b.Sent)
-	beat("epoch-1")
+	beat(first)
 	reset, ok := b.Sent[len(b.Sent)-1].Body.(*message.AgentReset)
-	if s := b.State(vmDB); s != lifecycle.NotDeployed || len(b.Sent) == sent || !ok || reset.Epoch != "epoch-1" {
+	if s := b.State(vmDB); s != lifecycle.NotDeployed || len(b.Sent) == sent || !ok || reset.Epoch != first {
 		t.Errorf("LC-92: it is %s, the answer is %+v", s, b.Sent[sent:])
 	}
 	do(t, b, manager.DeployAndStart{Path: vmDB})
 	want(t, b, "ST ST ST ST ST ST")
-	beat("epoch-1") // of the earlier machine: the new one must not get the answer
+	beat(first) // of the earlier machine: the new one must not get the answer
 	b.Settle()
 	want(t, b, "ST ST ST ST ST ST")
 }

@@ -63,13 +63,15 @@ type Harness struct {
 	// Wrong lists violations found by the harness, such as a second machine for one instance.
 	Wrong []string
 
-	links  map[string][]event
-	binds  map[message.Target]map[string]bool // listeners
-	timers map[string]time.Time               // by receiver and timer, separated by a line break
-	held   map[string]uint64                  // ID of the running recipe, by agent
-	heldOp map[string]agent.Run
-	boots  int
-	asked  int
+	links   map[string][]event
+	binds   map[message.Target]map[string]bool // listeners
+	timers  map[string]time.Time               // by receiver and timer, separated by a line break
+	held    map[string]uint64                  // ID of the running recipe, by agent
+	heldOp  map[string]agent.Run
+	epochs  map[string]string         // by agent
+	written map[*agent.Journal]string // the epoch that wrote it
+	boots   int
+	asked   int
 	// machines contains the generation of each existing machine, by application and path.
 	machines  map[string]int
 	published []fsm.Publish // Sent, with the targets
@@ -92,6 +94,7 @@ func New(t *model.Application) *Harness {
 		Agents:  map[string]*agent.Agent{}, Now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC),
 		links: map[string][]event{}, binds: map[message.Target]map[string]bool{}, timers: map[string]time.Time{},
 		held: map[string]uint64{}, heldOp: map[string]agent.Run{}, machines: map[string]int{},
+		epochs: map[string]string{}, written: map[*agent.Journal]string{},
 	}
 	b.apply(toManager, b.Manager.Start(b.Now))
 	b.step(fsm.Connected{})
@@ -238,6 +241,7 @@ func (b *Harness) Running(path string) string {
 func (b *Harness) Kill(path string) *agent.Journal {
 	key := Key(App, path)
 	j := b.Agents[key].Journal()
+	b.written[j] = b.epochs[key]
 	b.forget(key)
 	return j
 }
@@ -259,10 +263,12 @@ func (b *Harness) Boot(app, path string, boot string, j *agent.Journal) {
 		App: app, Scope: path, Address: address(path), Epoch: fmt.Sprintf("epoch-%d", b.boots), BootID: boot, Heartbeat: 5 * time.Second,
 		AnswerEvery: -1, // no time passes during Settle
 	}
+	key := Key(app, path)
+	c.Epoch = message.NextEpoch(b.written[j], c.Epoch)
 	if b.Configure != nil {
 		b.Configure(&c)
 	}
-	key := Key(app, path)
+	b.epochs[key] = c.Epoch
 	a := agent.New(c, j)
 	b.Agents[key] = a
 	b.apply(key, a.Start(b.Now))

@@ -139,9 +139,12 @@ func TestQueueSurvives(t *testing.T) {
 func TestLostJournal(t *testing.T) {
 	b := lamp(t)
 	b.Kill(vmDB)
+	b.Configure = func(c *agent.Config) { c.Installers = []string{"other"} } // so that the replay is refused
 	b.Boot(App, vmDB, "boot-2", nil)
 	b.Settle()
 	want(t, b, "ST N ST U ST U")
+	b.Configure = nil
+	b.Boot(App, vmDB, "boot-2", b.Kill(vmDB))
 	do(t, b, start(my))
 	want(t, b, "ST ST ST ST ST ST")
 }

@@ -116,6 +116,7 @@ type host struct {
 	ahead      bool   // its agent had instances that the model lacked then
 	pace       pace   // of its undeployment
 	spoken     int32  // the node of the last message of its agent
+	replays    replays
 }
 
 // choice holds the settings of a machine's target, copied when the machine was requested.

@@ -10,7 +10,7 @@ import (
 )
 
 // eventFormat is the current format version of events. Older ones can be decoded.
-const eventFormat = 8
+const eventFormat = 9
 
 // The kinds of events. These numbers are in stored journals: add new ones, never change one.
 const (
@@ -223,7 +223,8 @@ func (c *coder) to(t *message.Target) {
 func (c *coder) settings(s *settings) {
 	c.text(&s.domain)
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
-	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains, &s.brakes, &restored)
+	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains, &s.brakes, &restored,
+		&s.replays, &s.restarts)
 	if restored {
 		c.takeover(&s.takeover)
 	}

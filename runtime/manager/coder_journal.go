@@ -12,7 +12,7 @@ import (
 )
 
 // journalFormat is the current format version of journals. Older ones can be decoded.
-const journalFormat = 8
+const journalFormat = 9
 
 // ErrNewer reports that a later version of the program wrote the data (MG-52).
 var ErrNewer = errors.New("a later version wrote it")
@@ -314,6 +314,9 @@ func (c *coder) host(h *host) {
 		number(c, &h.protocol)
 		small(c, &h.pace, int(drained)+1)
 		c.drain(&h.drain)
+	}
+	if c.format >= 9 {
+		c.replays(&h.replays)
 	}
 	c.texts(&h.dead)
 	c.state(&h.before)

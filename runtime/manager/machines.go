@@ -119,6 +119,10 @@ const EndMachine = "terminate machine"
 func (m *Manager) delayed(a *app, k int32, text string) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
+	if m.settings.restarts && !h.setupFailed() && (a.unheard(k) || n.state == lifecycle.Problem) {
+		m.explainSilence(a, k, engineSays+text)
+		return
+	}
 	if a.unheard(k) {
 		m.moveMachine(a, h.node, lifecycle.Problem, "its agent does not start", m.failure(StartMachine, text))
 		return
@@ -233,6 +237,10 @@ func (m *Manager) release(a *app, k int32, why string) {
 	if h.epoch != "" {
 		h.markDead(h.epoch)
 	}
+	if m.settings.restarts { // it may still run on a node that is cut off
+		h.fence()
+	}
+	h.replays = replays{disks: h.replays.disks}
 	h.machineID, h.address, h.epoch, h.model = "", "", "", ""
 	h.acquired, h.creating, h.ending, h.looking, h.unsure, h.ready = false, false, false, false, false, false
 	h.choice, h.missed, h.running, h.withdrawn, h.losses = nil, 0, time.Time{}, false, 0
@@ -454,6 +462,9 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 		return
 	case h.looking && h.model != "":
 		m.send(a, k, &message.InstancesSend{}, "")
+	}
+	if r == IsRunning && state == lifecycle.Problem && a.nodes[h.node].unplaced() {
+		m.explainSilence(a, k, "its engine runs it again, but its agent has not answered yet")
 	}
 	if h.looking {
 		h.looking, m.dirty = false, true

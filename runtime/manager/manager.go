@@ -35,6 +35,8 @@ type Config struct {
 	// FlushEvery is the delay before messages that the broker returned are sent again (MG-61); 6 s when zero.
 	FlushEvery time.Duration
 	Takeover   Takeover // the last one of the deployment; zero for none
+	// Restarts means that an engine places and restarts the machines. A silent one is then never replaced.
+	Restarts bool
 }
 
 // settings are the parts of Config on which a replay depends. They are stored in the journal.
@@ -52,6 +54,9 @@ type settings struct {
 	// brakes is false only during the replay of steps of format 7 or older, whose rules had fewer limits.
 	brakes   bool
 	takeover Takeover
+	// replays is false only for steps of format 8 or older, which left a machine with an empty disk as it was.
+	replays  bool
+	restarts bool
 }
 
 const (
@@ -155,6 +160,7 @@ func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
 		guarded: true, awaitSetup: true, drains: true, brakes: true, takeover: c.Takeover,
+		replays: true, restarts: c.Restarts,
 	}
 }
 
@@ -345,7 +351,9 @@ func (m *Manager) publish(to message.Target, body message.Body, corr string) {
 func (m *Manager) publishAs(id string, to message.Target, body message.Body, corr string) {
 	seq := m.seqs[to] + 1
 	m.seqs[to] = seq
-	m.do(fsm.Publish{To: to, Msg: m.envelope(id, body, corr, seq)})
+	e := m.envelope(id, body, corr, seq)
+	e.Disk = m.diskFor(to, body)
+	m.do(fsm.Publish{To: to, Msg: e})
 }
 
 // known records a message id and reports whether it was known already (MS-60).

@@ -75,7 +75,7 @@ func (m *Manager) passed(a *app, e *message.Envelope) {
 // (LC-84), and from earlier processes.
 func (m *Manager) listens(a *app, k int32, epoch string) bool {
 	h := &a.hosts[k]
-	if a.nodes[h.node].state == lifecycle.NotDeployed || slices.Contains(h.dead, epoch) {
+	if a.nodes[h.node].state == lifecycle.NotDeployed || slices.Contains(h.dead, epoch) || h.fenced(epoch) {
 		return false
 	}
 	return true
@@ -84,21 +84,31 @@ func (m *Manager) listens(a *app, k int32, epoch string) bool {
 // heartbeat handles a heartbeat (LC-92).
 func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
 	h := &a.hosts[k]
-	n := &a.nodes[h.node]
-	switch {
+	switch n := &a.nodes[h.node]; {
+	case h.fenced(epoch):
+		m.dismiss(a, k, epoch)
+	case n.state == lifecycle.Undeploying && h.drain != nil && m.settings.replays && b.ModelRequired && h.otherDisk(epoch):
+		m.setDrain(a, k, nil) // nothing is left to stop
+		m.advance(a, k)
 	case n.state == lifecycle.Undeploying:
 		if h.drain != nil && h.unsure { // after a restart of the manager
 			h.unsure, m.dirty = false, true
 			m.askAgain(a, k)
 		}
-		return
 	case slices.Contains(h.dead, epoch), n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt:
 		if _, kept := m.unclaimed(a, k); !kept {
 			const reason = "the manager does not know this machine any more"
 			m.publish(a.agent(k), &message.AgentReset{Reason: reason, Epoch: epoch}, "")
 		}
-		return
+	default:
+		m.alive(a, k, epoch, b)
 	}
+}
+
+// alive handles the heartbeat of the agent that has a machine, or takes it over.
+func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
+	h := &a.hosts[k]
+	n := &a.nodes[h.node]
 	if h.protocol != b.Protocol {
 		h.protocol = b.Protocol
 		if h.model != "" { // an agent that was upgraded has stored a model without the newer fields
@@ -139,6 +149,7 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 		a.version++
 		m.askAgain(a, k)
 	}
+	m.resumeReplay(a, k)
 	m.flush(a, k)
 }
 
@@ -158,14 +169,26 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 	if h.epoch != "" {
 		h.markDead(h.epoch)
 	}
+	switch {
+	case !m.settings.replays || !h.otherDisk(epoch):
+	case b.ModelRequired:
+		h.fence()
+	default: // an agent of another release, which has ignored the last messages
+		h.unsure = h.model != ""
+	}
 	h.epoch = epoch
 	if b.ModelRequired && h.model != "" {
 		m.withdrawScope(a, k, h.gen, false)
 		h.gen++
 		h.model = ""
 		a.nodes[h.node].imports, a.nodes[h.node].stateSeq = nil, 0
-		m.clear(a, a.scope(k)[1:], "its agent lost its journal")
+		if m.settings.replays {
+			m.replay(a, k)
+		} else {
+			m.clear(a, a.scope(k)[1:], "its agent lost its journal")
+		}
 	}
+	h.replays.moved = false
 }
 
 // address stores the address of a machine. When it changed, the agent publishes its exports again (D-12).
@@ -267,6 +290,9 @@ func (m *Manager) goodbye(a *app, k int32, reason string) {
 		m.releaseAll(a, k, "its machine was released")
 	case h.needsSetup: // the result of the set-up decides
 		h.epoch = ""
+	case reason == message.Ended:
+		h.replays.moved = len(a.askedOf(k)) == 0
+		m.setProblem(a, k, "its machine was told to end, and has stopped its instances")
 	default:
 		m.setProblem(a, k, "its agent stopped")
 	}

@@ -35,6 +35,7 @@ func (m *Manager) sendWanted(a *app, i int32, wanted lifecycle.State, how pace) 
 	m.touch(a)
 	a.setGoal(i, wanted)
 	m.sendRequest(a, a.nodes[i].host, &message.InstanceRequest{Path: a.nodes[i].path, Status: wanted}, how)
+	m.hurryReplay(a, a.nodes[i].host)
 }
 
 // requestMachine requests a state of a machine (LC-80). A repeated request creates no second machine (LC-81, LC-135).

@@ -107,7 +107,7 @@ func (w world) health(i int32) reaction.Progress {
 		p.Health = reaction.Leaving
 	case n.machine && n.state == lifecycle.Problem:
 		p.Health, p.Reason = reaction.Silent, n.path+" does not answer"
-		if p.Since = w.m.deadSince(a, i); p.Since.IsZero() {
+		if p.Since = w.m.deadSince(a, i); p.Since.IsZero() || w.m.settings.restarts { // it never counts as dead
 			p.Since = w.m.now
 		}
 	case slices.Contains(a.auto.dead, n.path):

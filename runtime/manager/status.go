@@ -28,6 +28,8 @@ type Status struct {
 	Restarting bool      `json:"restarting,omitempty"` // its agent has not answered a Restart yet
 	// Requested is the state of the last request that its agent has not answered; nil for none. Only Statuses sets it.
 	Requested *lifecycle.State `json:"requested,omitempty"`
+	// Replay is when that request is sent, if its machine has lost its disk again and again.
+	Replay time.Time `json:"replay,omitzero"`
 	// Outdated is the digest of the values that it runs with, if the model has others (LC-63); see message.Values.
 	Outdated string `json:"outdated,omitempty"`
 	// Version is what a deployed instance runs, and Upgrade what it needs to have the version and the values of the model.
@@ -113,6 +115,12 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	s.Service = s.Version.Run != 0 || s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
 	if troubled {
 		s.Unreachable, s.UsesUnreachable = a.unreachable(i), m.usesUnreachable(a, i)
+		if s.Unreachable != nil {
+			s.Unreachable.Restarts = m.settings.restarts
+		}
+	}
+	if r := &a.hostOf(i).replays; r.held && a.isPending(i) {
+		s.Replay = r.at
 	}
 	if n.machine {
 		h := &a.hosts[n.host]

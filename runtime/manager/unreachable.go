@@ -14,6 +14,7 @@ type Unreachable struct {
 	Since     time.Time
 	Why       string // "its agent missed 3 heartbeats"
 	Withdrawn bool   // the exports of the instance were withdrawn from importers
+	Restarts  bool   `json:",omitempty"` // see Config
 }
 
 // messageReceived records a message of an agent that is no heartbeat, which also proves that the agent runs. If the
@@ -101,7 +102,7 @@ func (a *app) keepsAllLost(k int32) bool {
 }
 
 // Undecided reports whether the manager will act by itself later: it will withdraw the exports of a silent machine,
-// count it as dead, or continue an ordered stop, a drain, a rollout or a command.
+// count it as dead, or continue an ordered stop, a drain, a replay, a rollout or a command.
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
 		if len(a.descents) > 0 || m.drains > 0 || !a.rollout.until.IsZero() ||
@@ -110,6 +111,9 @@ func (m *Manager) Undecided() bool {
 			return true
 		}
 		for k := range a.hosts {
+			if a.hosts[k].replays.held && m.ready(a, int32(k)) {
+				return true
+			}
 			if h := &a.hosts[k]; m.online && !m.cutOff && h.node >= 0 && a.nodes[h.node].state == lifecycle.Problem && h.withdrawable() {
 				return true
 			}

@@ -117,7 +117,7 @@ func (m *Manager) tellFinished(corr string, a *app, path string, o message.Outco
 // flush sends the waiting messages in order, up to a stop that has to wait for importers.
 func (m *Manager) flush(a *app, k int32) {
 	h := &a.hosts[k]
-	if len(h.waiting) == 0 || h.drain != nil || !m.ready(a, k) {
+	if len(h.waiting) == 0 || h.drain != nil || h.replays.held || !m.ready(a, k) {
 		return
 	}
 	m.dirty = true

@@ -1,6 +1,7 @@
 package managerd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,6 +59,8 @@ type machineWorkers struct {
 
 	console func(context.Context, target.Spec) (string, error) // see Config
 	seen    sightings
+
+	restarts bool // see manager.Config
 
 	making chan struct{} // semaphore for creations and queries
 	ending chan struct{} // semaphore for terminations, separate so that a hanging creation cannot block them
@@ -409,6 +412,10 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 			w.seen.locate(spec.Key, seen)
 		}
 		w.post(manager.MachineSeen{App: m.App, Path: m.Path, Gen: m.Gen, Running: answer})
+		if err == nil && w.restarts && seen.Phase == target.Creating { // only its engine can help, which may take days
+			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(engineWords(seen))})
+			return
+		}
 		if err == nil && (started || seen.Phase == target.Failing) {
 			w.reportEnded(m, seen, h)
 		}
@@ -421,6 +428,16 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 			}
 		}
 	})
+}
+
+// engineWords returns why an engine does not run a machine now.
+func engineWords(m target.Machine) string {
+	if m.Activity == "" || strings.Contains(m.Reason, m.Activity) {
+		return cmp.Or(m.Reason, BeingStarted)
+	} else if strings.Contains(m.Activity, m.Reason) {
+		return m.Activity
+	}
+	return m.Activity + ": " + m.Reason
 }
 
 // lookLater queries a machine after a pause, if its agent is silent then.

@@ -82,6 +82,7 @@ type Config struct {
 	Boot       time.Duration    // see manager.Config
 	Adopt      bool             // see manager.Config
 	Takeover   manager.Takeover // see manager.Config
+	Restarts   bool             // see manager.Config
 	Workers    int              // limit for parallel creations, and for parallel terminations; 8 each when zero
 
 	// Output receives what recipes print. It is called from the event loop and must return immediately. It may be nil.

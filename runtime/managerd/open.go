@@ -46,7 +46,7 @@ func (c Config) filled() Config {
 func (c Config) stateMachineConfig() manager.Config {
 	return manager.Config{
 		Domain: c.Domain, Epoch: epoch(), CheckEvery: c.CheckEvery, Tolerated: c.Tolerated, Boot: c.Boot, Adopt: c.Adopt,
-		Takeover: c.Takeover,
+		Takeover: c.Takeover, Restarts: c.Restarts,
 	}
 }
 
@@ -126,7 +126,7 @@ func (m *Manager) newMachineWorkers(seed []byte) *machineWorkers {
 		domain: c.Domain, targets: c.Targets, broker: brokerAccess{c.Broker, c.Accounts}, route: c.Route, agent: c.Agent, invite: c.Invite, seed: seed, secret: c.Secret, permit: c.Permit, origin: c.Origin,
 		scripts: m.scriptsOf, options: target.Options{Limits: c.Limits}, log: c.Log, post: m.loop.Post, queue: m.bus.DeleteAgent, failing: m.failing, silent: m.silent,
 		making: make(chan struct{}, c.Workers), ending: make(chan struct{}, c.Workers), jobs: map[target.Key]*job{},
-		clearHost: m.clearHost, console: c.Console, properties: m.propertiesOf,
+		clearHost: m.clearHost, console: c.Console, properties: m.propertiesOf, restarts: c.Restarts,
 	}
 }
 

@@ -64,6 +64,8 @@ func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) string
 		return "its rule only observes"
 	case r.Effect != Other && push.push:
 		return push.Reason
+	case r.Effect == Repaired && w.EngineRestarts(instance):
+		return engineRestarts
 	case r.Effect == Repaired:
 		return holdOutage(w).Reason
 	}

@@ -111,6 +111,8 @@ type World interface {
 	Running(key string) bool
 	// RolloutHolds returns why a rollout keeps a rule with an effect from running for an instance; "" if it does not.
 	RolloutHolds(effect Effect, instance string) string
+	// EngineRestarts reports whether an instance is on a silent machine that an engine brings back.
+	EngineRestarts(path string) bool
 	// Vain reports whether the rule's commands have changes, and would skip all of them.
 	Vain(r *Rule, o Occurrence) bool
 	// Progress returns how far the instance at a path and those below it have come.

@@ -20,6 +20,7 @@ type idleWorld struct {
 
 func (c idleWorld) Settled(paths []string) bool                  { return !c.unsettled || len(paths) == 0 }
 func (idleWorld) RolloutHolds(Effect, string) string             { return "" }
+func (c idleWorld) EngineRestarts(string) bool                   { return false }
 func (c idleWorld) Brakes() bool                                 { return true }
 func (c idleWorld) Progress(string) Progress                     { return Progress{} }
 func (c idleWorld) Pool(*Rule) Pool                              { return Pool{} }

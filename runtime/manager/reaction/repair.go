@@ -11,8 +11,21 @@ import (
 // RepairTime is how long a repair delays those of other instances at most.
 const RepairTime = newMachine
 
+const engineRestarts = "its engine restarts the machine, and its instances are deployed again then"
+
+// Pause returns how long the next repair waits after some earlier ones.
+func Pause(repairs int) time.Duration {
+	if repairs <= 0 {
+		return 0
+	}
+	return min(firstPause<<min(repairs-1, 10), longestPause) // a longer shift could overflow
+}
+
 // holdRepair limits repairs, so that a fault of something else does not replace all machines.
 func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
+	if w.EngineRestarts(instance) {
+		return Hold{Reason: engineRestarts}
+	}
 	if h := holdOutage(w); h.outage {
 		return h
 	}
@@ -29,7 +42,7 @@ func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
 		return h
 	}
 	if rec.Repairs > 0 {
-		pause := min(firstPause<<min(rec.Repairs-1, 10), longestPause) // a longer shift could overflow
+		pause := Pause(rec.Repairs)
 		if h := until(rec.Last.Add(pause), now, "it waits %s after repair %d", pause, rec.Repairs); h.Reason != "" {
 			return h
 		}

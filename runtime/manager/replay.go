@@ -1,0 +1,236 @@
+package manager
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// A machine that comes back with an empty disk gets its instances again (TG-181). It keeps its key; only its exports
+// get a new generation.
+
+// replays is what the manager knows of the lost disks of a machine.
+type replays struct {
+	disks []string  // see message.DiskOf; an agent with one of them was replaced
+	count int       // of the replays with less than an hour between them
+	at    time.Time // when the last one began, or begins
+	held  bool      // its requests wait for that time
+	moved bool      // the agent ended in order and had no work left, so the next replay does not count
+}
+
+func (c *coder) replays(r *replays) {
+	c.texts(&r.disks)
+	number(c, &r.count)
+	c.time(&r.at)
+	c.flags(&r.held, &r.moved)
+}
+
+// fence records that the present agent of a machine is replaced.
+func (h *host) fence() {
+	const kept = 32
+	if disk, r := message.DiskOf(h.epoch), &h.replays; disk != "" {
+		r.disks = append(slices.Clip(r.disks[max(0, len(r.disks)-kept+1):]), disk)
+	}
+}
+
+// fenced reports whether a process belongs to an agent that was replaced.
+func (h *host) fenced(epoch string) bool {
+	return len(h.replays.disks) > 0 && slices.Contains(h.replays.disks, message.DiskOf(epoch))
+}
+
+// otherDisk reports whether a process has another journal than the present one.
+func (h *host) otherDisk(epoch string) bool {
+	return h.epoch != "" && message.DiskOf(epoch) != message.DiskOf(h.epoch)
+}
+
+// diskFor returns the journal that a message is meant for, because all copies of a machine have one queue.
+func (m *Manager) diskFor(to message.Target, body message.Body) string {
+	if _, resets := body.(*message.AgentReset); !resets && to.Kind == message.ToAgent && m.apps[to.App] != nil {
+		a := m.apps[to.App]
+		if i, ok := a.paths[to.Path]; ok {
+			return message.DiskOf(a.hostOf(i).epoch)
+		}
+	}
+	return ""
+}
+
+// dismiss answers the heartbeat of a replaced agent. That has the queue now, so its successor may miss messages. They
+// are repeated at its next heartbeat.
+func (m *Manager) dismiss(a *app, k int32, epoch string) {
+	h := &a.hosts[k]
+	m.publish(a.agent(k), &message.AgentReset{Reason: "another agent has its machine", Epoch: epoch, Replaced: true}, "")
+	if h.model == "" {
+		return
+	}
+	resyncs := func(w waiting) bool { b, is := w.body.(*message.ExportsResync); return is && b.Imports }
+	if !slices.ContainsFunc(h.waiting, resyncs) {
+		m.enqueue(h, waiting{body: &message.ExportsResync{Imports: true}})
+		m.noteMachine(a, k, "an agent that was replaced is back: it is told to stop its instances")
+	}
+	h.unsure = true
+	h.revision++ // it may have missed a model that differs only in its generation
+	m.touch(a)
+}
+
+func (m *Manager) noteMachine(a *app, k int32, text string) {
+	n := &a.nodes[a.hosts[k].node]
+	m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: text})
+}
+
+// replay requests the instances of a machine again whose agent has no journal, and no model yet.
+func (m *Manager) replay(a *app, k int32) {
+	h, list := &a.hosts[k], a.scope(k)[1:]
+	wanted, lost := a.toReplay(list), false
+	open := m.takeRequests(a, k)
+	m.setDrain(a, k, nil)
+	for _, i := range list {
+		n := &a.nodes[i]
+		lost = lost || n.state != lifecycle.NotDeployed
+		n.failure, n.dying, n.samples, n.raised = nil, n.dying || n.removing, nil, nil
+	}
+	m.clear(a, list, "its machine came back with an empty disk")
+	m.executeRemovals(a, h.node)
+	for _, i := range list {
+		if n := &a.nodes[i]; n.used && wanted[i] != lifecycle.NotDeployed {
+			open = m.requestAgain(h, &message.InstanceRequest{Path: n.path, Status: wanted[i]}, open)
+		}
+	}
+	for _, w := range open {
+		outcome := message.Done // nothing is left to stop
+		if w.body.(*message.InstanceRequest).Status == lifecycle.DeployedStarted {
+			outcome = message.Cancelled
+		}
+		m.tellFinished(w.corr, a, w.about(), outcome, "its machine came back with an empty disk")
+	}
+	if lost && len(wanted) > 0 {
+		m.paceReplay(a, k)
+	}
+	for _, w := range a.forgetAsked(k) {
+		m.wakeWaiter(w)
+	}
+	m.continueDescents(a)
+}
+
+// toReplay returns the states that some instances get back; parents come first in the list. The goal alone does not
+// decide, because it stays after a cancellation.
+func (a *app) toReplay(list []int32) map[int32]lifecycle.State {
+	wanted := map[int32]lifecycle.State{}
+	for _, i := range list {
+		n := &a.nodes[i]
+		p, goal := &a.nodes[n.parent], n.goal
+		state, open := a.requested(i)
+		if open && n.restarting { // which sets no goal
+			goal = state
+		}
+		begun := open || n.state != lifecycle.NotDeployed || n.failure != nil || p.state == lifecycle.NotDeployed
+		if _, based := wanted[n.parent]; begun && (based || p.machine) && goal != lifecycle.NotDeployed {
+			wanted[i] = goal
+		}
+	}
+	return wanted
+}
+
+// takeRequests removes the open requests for states of a machine, and returns them. It drops the changes of the model,
+// which the next model contains.
+func (m *Manager) takeRequests(a *app, k int32) (open []waiting) {
+	for _, id := range a.askedOf(k) {
+		m.known(id) // a late result is ignored
+		if r := a.asked[id]; !r.own && (waiting{body: r.body}).asks() {
+			open = append(open, waiting{order: r.order, body: r.body, corr: r.corr})
+		}
+	}
+	h := &a.hosts[k]
+	h.waiting = slices.DeleteFunc(slices.Clone(h.waiting), func(w waiting) bool {
+		switch w.body.(type) {
+		case *message.InstanceRequest:
+			open = append(open, w)
+			return true
+		case *message.InstanceAdd, *message.InstanceRemove:
+			return true
+		}
+		return false
+	})
+	slices.SortFunc(open, func(x, y waiting) int { return cmp.Compare(x.order, y.order) })
+	return open
+}
+
+// requestAgain queues a request, for each client that waits for the same one. It returns the other open requests.
+func (m *Manager) requestAgain(h *host, r *message.InstanceRequest, open []waiting) (others []waiting) {
+	for _, w := range open {
+		if old := w.body.(*message.InstanceRequest); old.Path == r.Path && old.Status == r.Status {
+			m.enqueue(h, waiting{body: r, corr: w.corr})
+		} else {
+			others = append(others, w)
+		}
+	}
+	if len(others) == len(open) {
+		m.enqueue(h, waiting{body: r})
+	}
+	return others
+}
+
+// paceReplay gives replays the pauses of repairs, because a recipe may be what ends the machine.
+func (m *Manager) paceReplay(a *app, k int32) {
+	r := &a.hosts[k].replays
+	if r.moved || m.now.Sub(r.at) > time.Hour {
+		r.count = 0
+	}
+	wait := max(0, r.at.Add(reaction.Pause(r.count)).Sub(m.now))
+	if r.at, r.held = m.now.Add(wait), wait > 0; !r.moved {
+		r.count++
+	}
+	if r.held {
+		const text = "it has lost its disk %d times: its instances are deployed again in %s"
+		m.noteMachine(a, k, fmt.Sprintf(text, r.count, wait.Round(time.Second)))
+	} else {
+		m.noteMachine(a, k, "it came back with an empty disk: its instances are deployed again")
+	}
+}
+
+// resumeReplay ends the pause of a replay at the first heartbeat after its time.
+func (m *Manager) resumeReplay(a *app, k int32) {
+	if r := &a.hosts[k].replays; r.held && !m.now.Before(r.at) {
+		r.held = false
+		m.touch(a)
+	}
+}
+
+// hurryReplay ends the pause of a replay for a new request.
+func (m *Manager) hurryReplay(a *app, k int32) {
+	if r := &a.hosts[k].replays; r.held {
+		r.held, r.at = false, m.now
+		m.flush(a, k)
+	}
+}
+
+// engineSays begins the failure of a silent machine that its engine does not run now.
+const engineSays = "its engine says: "
+
+// explainSilence replaces the reason why a machine is silent.
+func (m *Manager) explainSilence(a *app, k int32, text string) {
+	i := a.hosts[k].node
+	switch n := &a.nodes[i]; {
+	case n.state != lifecycle.Problem:
+		m.moveMachine(a, i, lifecycle.Problem, text, m.failure("heartbeat", text))
+	case n.failure == nil || n.failure.Message != text:
+		n.failure = m.failure("heartbeat", text)
+		m.touch(a)
+		m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: text, Failure: n.failure})
+	}
+}
+
+// unplaced reports whether the engine last said that it does not run a machine.
+func (n *node) unplaced() bool {
+	return n.state == lifecycle.Problem && n.failure != nil && strings.HasPrefix(n.failure.Message, engineSays)
+}
+
+func (w world) EngineRestarts(path string) bool {
+	i, there := w.a.paths[path]
+	return there && w.m.settings.restarts && w.a.nodes[w.a.hostOf(i).node].state == lifecycle.Problem
+}
