@@ -25,7 +25,7 @@ DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/tar
 CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
-.PHONY: help build run test e2e e2e-setup soak test-kills test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
+.PHONY: help build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
 .PHONY: screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
 
 help: ## list the targets
@@ -55,6 +55,10 @@ soak: e2e-setup ## run all tests with new seeds and with kills at every step, RO
 
 test-kills: e2e-setup ## the part of make soak that kills client, manager, agents and connections at every step of a push
 	$(TESTRUN) -tags e2e,soak ./e2e/cli -- -count=1 -timeout 1h -run KilledAtEveryStep $(TESTFLAGS)
+
+test-kubernetes: build ## run the tests on a real Kubernetes of two nodes; needs root and Debian's packages; the first build takes 15 minutes
+	go run ./e2e/clustertest/bed build
+	ROBOCONF_REQUIRE=all go test -tags e2e,soak -count=1 -timeout 1h -p 1 -v $(TESTFLAGS) $(or $(PACKAGES),./e2e/kubernetes)
 
 test-openstack: ## hold the real services of OpenStack against the contract of targets; needs root, 2 GB of memory, Debian's packages
 	tools/openstack/run.sh go test -tags e2e,soak -count=1 -timeout 45m -run RealServices -v $(TESTFLAGS) ./e2e/openstack

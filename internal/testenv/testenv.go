@@ -25,7 +25,7 @@ func Demanded(list, need string) bool {
 // words are the valid words of Env. docs/testing.md explains them.
 var words = []string{
 	"all", "cgroups", "chromium", "corpus", "curl", "debian", "docker", "git", "history", "ip", "iptables", "loop",
-	"mirror", "neovim",
+	"kubernetes", "mirror", "neovim", "swarm",
 	"node", "openstack", "patch", "podman", "prlimit", "puppet", "rabbitmq", "root", "sarif", "ssh", "ssh-keygen",
 }
 
@@ -67,6 +67,9 @@ func Path(t testing.TB, elements ...string) string {
 	}
 	return filepath.Join(append([]string{root}, elements...)...)
 }
+
+// Root returns the folder of the repository.
+func Root() (string, error) { return root, errRoot }
 
 // root is the folder of go.mod. It is found at the start because tests change the working folder.
 var root, errRoot = findRoot()

@@ -1,0 +1,302 @@
+//go:build linux
+
+// Package clustertest runs real clusters on this host, as test beds.
+//
+// Each node has its own namespaces. A bridge in one more network namespace, the outer network, joins them. It has no
+// route to the host, so all beds use the same addresses. A bed ends with the process that started it.
+package clustertest
+
+import (
+	"bytes"
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/testenv"
+)
+
+// The variables that name the folder of a running bed. Tests then use it and start none.
+const (
+	SwarmVariable      = "ROBOCONF_SWARM_BED"
+	KubernetesVariable = "ROBOCONF_KUBERNETES_BED"
+)
+
+// prefix begins the names of the folder and the control groups of a bed.
+const prefix = "roboconf-bed-"
+
+//go:embed *.sh
+var scripts embed.FS
+
+// Node is a host of a cluster.
+type Node struct{ Name, Address string }
+
+// Bed is what both kinds of clusters have in common.
+type Bed struct {
+	Dir   string // has bed.sh, the logs and the disks of the nodes
+	Nodes []Node
+
+	network string         // the file of the outer network namespace
+	closers []func() error // empty if another process holds the bed
+}
+
+// kind describes the beds of one engine.
+type kind struct {
+	script, variable string
+	nodes            int
+}
+
+// start starts a bed. Its folder gets a link to the program of Kubernetes, if one is named.
+func (k kind) start(ctx context.Context, program string) (*Bed, error) {
+	b := new(Bed)
+	err := b.create(k, program)
+	if err == nil {
+		err = b.boot(ctx, k)
+	}
+	if err == nil {
+		err = b.relayPackages(ctx)
+	}
+	if err == nil {
+		err = b.pushImages(ctx)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("start a bed: %w%s", err, b.lastLogs()), b.Close())
+	}
+	return b, nil
+}
+
+// create makes the folder of the bed, which stays locked while the bed runs.
+func (b *Bed) create(k kind, program string) error {
+	parent, err := e2e.CacheDir()
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(parent, 0o700); err != nil {
+		return err
+	}
+	turn, err := lock(parent, 0)
+	if err != nil {
+		return err
+	}
+	defer turn.Close()
+	old, _ := filepath.Glob(filepath.Join(parent, prefix+"*")) // the pattern is valid
+	for _, dir := range slices.DeleteFunc(old, held) {
+		_ = remove(dir) // if its processes are still ending, the next bed removes it
+	}
+	if b.Dir, err = os.MkdirTemp(parent, prefix); err != nil {
+		return err
+	}
+	own, err := lock(b.Dir, 0)
+	if err != nil {
+		return err
+	}
+	b.closers = append(b.closers, own.Close, func() error { return remove(b.Dir) })
+	for name, source := range map[string]string{"bed.sh": "bed.sh", "engine.sh": k.script} {
+		text, _ := scripts.ReadFile(source) // it is embedded
+		err = errors.Join(err, os.WriteFile(b.file(name), text, 0o700))
+	}
+	if program != "" {
+		err = errors.Join(err, os.Link(program, b.file("kubernetes")))
+	}
+	return errors.Join(err, os.Mkdir(b.file("logs"), 0o700))
+}
+
+// boot runs bed.sh and waits until the cluster is ready.
+func (b *Bed) boot(ctx context.Context, k kind) error {
+	log, err := os.Create(b.file("logs", "bed.log"))
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	cmd := exec.Command("tini", "--", "bash", b.file("bed.sh"), "outer", filepath.Base(b.Dir), strconv.Itoa(k.nodes))
+	cmd.Env, cmd.Stderr = []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/run"}, log
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Setsid: true, Cloneflags: syscall.CLONE_NEWPID | syscall.CLONE_NEWNET,
+		Unshareflags: syscall.CLONE_NEWNS, // with this field, package syscall also makes all mounts private
+	}
+	input, err := cmd.StdinPipe()
+	if err != nil {
+		return err
+	}
+	output, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	b.closers = append(b.closers, cmd.Wait, input.Close)
+	defer context.AfterFunc(ctx, func() { _ = output.Close() })()
+	var status int
+	if _, err := fmt.Fscanln(output, &status); err != nil || status != 0 {
+		return errors.Join(errors.New("bed.sh has failed"), ctx.Err())
+	}
+	return b.load(k)
+}
+
+// load finds the network and the nodes of a running bed.
+func (b *Bed) load(k kind) error {
+	pid, err := b.read("outer.pid")
+	b.network = "/proc/" + pid + "/ns/net"
+	for n := 1; n <= k.nodes; n++ {
+		b.Nodes = append(b.Nodes, Node{fmt.Sprint("node", n), fmt.Sprint(Gateway, n)})
+	}
+	return err
+}
+
+// open returns the bed that the variable of its kind names, or starts one for the test.
+func (k kind) open(t testing.TB, start func(context.Context) (*Bed, error)) *Bed {
+	t.Helper()
+	b := &Bed{Dir: os.Getenv(k.variable)}
+	var err error
+	switch {
+	case b.Dir == "":
+		b, err = start(t.Context())
+	case held(b.Dir):
+		err = b.load(k)
+	default:
+		err = fmt.Errorf("no bed runs in %s: start one, or unset %s", b.Dir, k.variable)
+	}
+	must(t, err)
+	t.Cleanup(func() { must(t, b.Close()) })
+	t.Cleanup(func() { testenv.KeepLogs(t, b.file("logs")) })
+	return b
+}
+
+// Close ends all processes of the bed and removes its files. It leaves a bed that another process holds.
+func (b *Bed) Close() (err error) {
+	for _, closer := range slices.Backward(b.closers) {
+		err = errors.Join(err, closer())
+	}
+	b.closers = nil
+	return err
+}
+
+func lock(dir string, flags int) (io.Closer, error) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|flags); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// held reports whether the process that started a bed still runs it.
+func held(dir string) bool {
+	l, err := lock(dir, syscall.LOCK_NB)
+	if err == nil {
+		_ = l.Close()
+	}
+	return errors.Is(err, syscall.EWOULDBLOCK)
+}
+
+// cgroups returns the control groups of a bed in both versions, parents first.
+func cgroups(dir string) (groups []string) {
+	name := filepath.Base(dir)
+	tops, _ := filepath.Glob("/sys/fs/cgroup/*/" + name) // the pattern is valid
+	for _, top := range append(tops, "/sys/fs/cgroup/"+name) {
+		_ = filepath.WalkDir(top, func(path string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.IsDir() {
+				groups = append(groups, path)
+			}
+			return nil
+		})
+	}
+	return groups
+}
+
+// remove removes what outlives the processes of a bed.
+func remove(dir string) error {
+	for _, group := range slices.Backward(cgroups(dir)) {
+		if err := os.Remove(group); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return os.RemoveAll(dir)
+}
+
+// lastLogs returns the end of each log.
+func (b *Bed) lastLogs() string {
+	var all strings.Builder
+	files, _ := filepath.Glob(b.file("logs", "*.log")) // the pattern is valid
+	for _, file := range files {
+		if text, _ := os.ReadFile(file); len(text) > 0 {
+			fmt.Fprintf(&all, "\n== %s\n%s", filepath.Base(file), text[max(0, len(text)-1000):])
+		}
+	}
+	return all.String()
+}
+
+func (b *Bed) file(elements ...string) string {
+	return filepath.Join(b.Dir, filepath.Join(elements...))
+}
+
+func (b *Bed) read(name string) (string, error) {
+	text, err := os.ReadFile(b.file(name))
+	return string(bytes.TrimSpace(text)), err
+}
+
+// script returns a command that calls a function of bed.sh.
+func (b *Bed) script(ctx context.Context, args ...string) *exec.Cmd {
+	return exec.CommandContext(ctx, "bash", append([]string{b.file("bed.sh")}, args...)...)
+}
+
+// Command returns a command that runs in the outer network, with the files and the process ids of this host.
+func (b *Bed) Command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	return exec.CommandContext(ctx, "nsenter", append([]string{"--net=" + b.network, program}, args...)...)
+}
+
+// NodeCommand returns a command that runs on a node, also on one that is cut off.
+func (b *Bed) NodeCommand(ctx context.Context, n Node, program string, args ...string) *exec.Cmd {
+	return b.script(ctx, append([]string{"on", n.Name, program}, args...)...)
+}
+
+// Run runs a script of bash on a node and returns its output. The script must succeed.
+func (b *Bed) Run(t testing.TB, n Node, script string) string {
+	t.Helper()
+	return output(t, b.NodeCommand(lasting(t), n, "bash", "-c", script))
+}
+
+// SharedFolder creates a folder that all nodes have and all users may write to. It returns its paths.
+func (b *Bed) SharedFolder(t testing.TB) (onNodes, onHost string) {
+	t.Helper()
+	onHost, err := os.MkdirTemp(b.file("shared"), "")
+	must(t, err)
+	must(t, os.Chmod(onHost, 0o777))
+	return "/srv/shared/" + filepath.Base(onHost), onHost
+}
+
+// output returns what a command prints, without surrounding space. The command must succeed.
+func output(t testing.TB, cmd *exec.Cmd) string {
+	t.Helper()
+	var messages bytes.Buffer
+	cmd.Stderr = &messages
+	text, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s%s", cmd, err, text, &messages)
+	}
+	return string(bytes.TrimSpace(text))
+}
+
+// lasting returns a context that is still valid during the cleanup of a test.
+func lasting(t testing.TB) context.Context { return context.WithoutCancel(t.Context()) }
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,85 @@
+//go:build linux
+
+package clustertest
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+)
+
+var swarm = kind{script: "swarm.sh", variable: SwarmVariable, nodes: 3}
+
+// Swarm is a bed of three nodes. The first is the manager node. Each has an SSH server for root.
+type Swarm struct{ *Bed }
+
+// StartSwarm starts a Swarm, which the caller closes.
+func StartSwarm(ctx context.Context) (*Bed, error) {
+	if _, err := e2e.Swarm.Find(); err != nil {
+		return nil, err
+	}
+	return swarm.start(ctx, "")
+}
+
+// NewSwarm returns the Swarm that SwarmVariable names, or starts one that ends with the test.
+func NewSwarm(t testing.TB) *Swarm {
+	t.Helper()
+	e2e.Swarm.Require(t)
+	return &Swarm{swarm.open(t, StartSwarm)}
+}
+
+// DockerHost returns the address of a node's engine. It works from this host, also while the node is cut off.
+func (s *Swarm) DockerHost(n Node) string { return "unix://" + s.file(n.Name+".sock") }
+
+// Docker runs the command docker for a node's engine and returns its output. The command must succeed.
+func (s *Swarm) Docker(t testing.TB, n Node, args ...string) string {
+	t.Helper()
+	return output(t, exec.Command("docker", append([]string{"-H", s.DockerHost(n)}, args...)...))
+}
+
+// Drain keeps tasks off a node until Undrain or the end of the test. It does not wait for them to move.
+func (s *Swarm) Drain(t testing.TB, n Node) {
+	t.Helper()
+	t.Cleanup(func() { s.Undrain(t, n) })
+	s.setAvailability(t, n, "drain")
+}
+
+// Undrain undoes Drain.
+func (s *Swarm) Undrain(t testing.TB, n Node) {
+	t.Helper()
+	s.setAvailability(t, n, "active")
+}
+
+// setAvailability tries again, because an update fails if the node reports its status at the same time.
+func (s *Swarm) setAvailability(t testing.TB, n Node, value string) {
+	t.Helper()
+	output(t, s.script(lasting(t), "await", "engine", "1", "node", "update", "--availability", value, n.Name))
+}
+
+// Key returns the file with the private SSH key of root.
+func (s *Swarm) Key() string { return s.file("key") }
+
+// KnownHosts returns the file with the SSH keys of the nodes.
+func (s *Swarm) KnownHosts() string { return s.file("known_hosts") }
+
+// SSHProperties returns the properties with which a target logs in to the nodes.
+func (s *Swarm) SSHProperties() map[string]string {
+	return map[string]string{"scp.user": "root", "scp.keyfile": s.Key(), "scp.known.hosts.file": s.KnownHosts()}
+}
+
+// Home returns a new folder for HOME, with Key and KnownHosts in their default places. The program ssh ignores HOME.
+func (s *Swarm) Home(t testing.TB) string {
+	t.Helper()
+	home := t.TempDir()
+	must(t, os.Mkdir(filepath.Join(home, ".ssh"), 0o700))
+	for name, source := range map[string]string{"id_ed25519": s.Key(), "known_hosts": s.KnownHosts()} {
+		text, err := os.ReadFile(source)
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(home, ".ssh", name), text, 0o600))
+	}
+	return home
+}

@@ -1,0 +1,76 @@
+//go:build linux
+
+package clustertest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// The storage classes of Kubernetes. Their volumes serve claims of up to 100Gi.
+const (
+	// LocalClass is the default. Its volumes belong to one node, and to root unless the pod has an fsGroup.
+	LocalClass = "local"
+	// SharedClass stands in for network disks. All nodes and users can write to its volumes, also at the same time.
+	SharedClass = "shared"
+)
+
+// spareVolumes is how many free volumes each pool has when a test gets its namespace.
+const spareVolumes = 30
+
+func (k *Kubernetes) addClasses(ctx context.Context) error {
+	for _, class := range []string{LocalClass, SharedClass} {
+		if _, err := k.Request(ctx, "POST", "/apis/storage.k8s.io/v1/storageclasses", fmt.Sprintf(`{
+			metadata: {name: %s, annotations: {storageclass.kubernetes.io/is-default-class: "%t"}},
+			provisioner: kubernetes.io/no-provisioner, volumeBindingMode: WaitForFirstConsumer}`,
+			class, class == LocalClass)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addVolumes replaces the used volumes of each pool. A pool is a node, or SharedClass.
+func (k *Kubernetes) addVolumes(ctx context.Context) error {
+	volumes, err := k.get(ctx, "/api/v1/persistentvolumes")
+	if err != nil {
+		return err
+	}
+	free := map[string]int{}
+	for _, v := range volumes.Items {
+		if v.Status.Phase == "Available" || v.Status.Phase == "Pending" {
+			free[v.Metadata.Labels["pool"]]++
+		}
+	}
+	for _, pool := range []string{SharedClass, k.Nodes[0].Name, k.Nodes[1].Name} {
+		for range spareVolumes - free[pool] {
+			if err := k.addVolume(ctx, pool); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (k *Kubernetes) addVolume(ctx context.Context, pool string) error {
+	name := uniqueName(pool)
+	class, dir, mode := SharedClass, k.file("shared", name), os.FileMode(0o777)
+	source := "accessModes: [ReadWriteOnce, ReadWriteMany], hostPath: {path: /srv/shared/" + name + "}"
+	if pool != SharedClass {
+		class, dir, mode = LocalClass, k.file(pool, "srv", name), 0o755
+		source = fmt.Sprintf(`accessModes: [ReadWriteOnce], local: {path: /srv/%s}, nodeAffinity: {required:
+			{nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}`,
+			name, pool)
+	}
+	// A new disk is not empty.
+	if err := errors.Join(os.MkdirAll(filepath.Join(dir, "lost+found"), 0o700), os.Chmod(dir, mode)); err != nil {
+		return err
+	}
+	_, err := k.Request(ctx, "POST", "/api/v1/persistentvolumes", fmt.Sprintf(
+		"{metadata: {name: %s, labels: {pool: %s}}, spec: {storageClassName: %s, capacity: {storage: 100Gi}, %s}}",
+		name, pool, class, source))
+	return err
+}
