@@ -22,7 +22,7 @@ func (b *bench) unusedShared() []target.Leftover {
 		b.Fatalf("list the leftovers: %v", err)
 	}
 	return slices.DeleteFunc(all, func(l target.Leftover) bool {
-		return l.Key.Scope != "" || !strings.HasPrefix(l.Key.Domain, domain)
+		return l.Key.Scope != "" || !strings.HasPrefix(l.Key.Domain, b.domain())
 	})
 }
 

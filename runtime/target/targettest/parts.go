@@ -242,7 +242,7 @@ func blind(b *bench) {
 	if m, err := h.Observe(b.ctx(), cut); err == nil || m.Phase != target.Unknown {
 		b.Errorf("the infrastructure is unreachable, but the machine is %s, %v", m.Phase, err)
 	}
-	if all, err := h.List(b.ctx(), properties, domain); err == nil {
+	if all, err := h.List(b.ctx(), properties, b.domain()); err == nil {
 		b.Errorf("the infrastructure is unreachable, but the list is %+v", all)
 	}
 	if err := h.Destroy(b.ctx(), cut); err == nil {

@@ -2,6 +2,7 @@
 package targettest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +29,8 @@ type Fixture struct {
 	Left func(t *testing.T) []string
 	// Sources is the folder of the handler's Go files.
 	Sources string
+	// Domain is that of the machines; "" for one of this process.
+	Domain string
 
 	// Blind cuts the connection to the infrastructure until see is called. It may return other properties that have
 	// this effect. It is nil if that is not possible.
@@ -156,7 +159,7 @@ type bench struct {
 }
 
 // domain differs between processes, because several test runs may share an engine.
-var domain = fmt.Sprintf("contract-%d", os.Getpid())
+func (b *bench) domain() string { return cmp.Or(b.Domain, fmt.Sprintf("contract-%d", os.Getpid())) }
 
 const (
 	secret           = "s3cret-of-the-user-data"
@@ -171,7 +174,7 @@ func (b *bench) ctx() context.Context {
 
 func (b *bench) spec(scope string, gen int) target.Spec {
 	return target.Spec{
-		Key:        target.Key{Domain: domain, App: "lamp", Scope: scope, Gen: gen},
+		Key:        target.Key{Domain: b.domain(), App: "lamp", Scope: scope, Gen: gen},
 		Component:  "VM",
 		Properties: b.Properties,
 		UserData:   "application.name = lamp\nscoped.instance.path = " + scope + "\npassword = " + secret + "\n",
@@ -209,7 +212,7 @@ func (b *bench) list(want int) []target.Machine {
 	h, ctx := b.New(b.T), b.ctx()
 	var all []target.Machine
 	b.until(fmt.Sprintf("a list of %d machines", want), func() (err error) {
-		if all, err = h.List(ctx, b.Properties, domain); err != nil {
+		if all, err = h.List(ctx, b.Properties, b.domain()); err != nil {
 			b.Fatalf("list: %v", err)
 		}
 		if len(all) != want {
