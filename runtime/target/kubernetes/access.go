@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 	"time"
 
@@ -71,14 +70,8 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, 
 		command = []string{"bash"} // process 1 needs it too
 	}
 	exit := 0
-	err := h.existing(ctx, "run a command on", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
-		pod, waiting, err := c.PodOf(ctx, set)
-		if waiting != "" {
-			return errors.New("it does not run, but is " + waiting)
-		}
-		if err == nil {
-			exit, err = c.Exec(ctx, pod.Name, containerName, command, t)
-		}
+	err := h.running(ctx, "run a command on", s, func(c *kubeapi.Client, pod *kubeapi.Pod) (err error) {
+		exit, err = c.Exec(ctx, pod.Name, containerName, command, t)
 		return err
 	})
 	return exit, err

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -37,8 +36,7 @@ const (
 
 // Handler implements cluster.Engine. The zero value is ready for use.
 type Handler struct {
-	// Transport wraps the transport of each client; it may be nil.
-	Transport func(http.RoundTripper) http.RoundTripper
+	Network kubeapi.Network
 
 	mu      sync.Mutex
 	clients map[location]*kubeapi.Client
@@ -94,12 +92,9 @@ func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) 
 	if c := h.clients[l]; c != nil {
 		return c, nil
 	}
-	c, err := kubeapi.Connect(properties)
+	c, err := h.Network.Connect(properties)
 	if err != nil {
 		return nil, err
-	}
-	if h.Transport != nil {
-		c.HTTP.Transport = h.Transport(c.HTTP.Transport)
 	}
 	if h.clients == nil {
 		h.clients = map[location]*kubeapi.Client{}
@@ -111,7 +106,7 @@ func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) 
 // renew reads the kubeconfig again, because the user may have logged in since. It keeps to the same namespace, even if
 // the current context has changed.
 func (h *Handler) renew(l location, old *kubeapi.Client) (*kubeapi.Client, error) {
-	c, err := (&Handler{Transport: h.Transport}).client(map[string]string{
+	c, err := h.Network.Connect(map[string]string{
 		kubeapi.KubeconfigKey: l.kubeconfig, kubeapi.ContextKey: old.Context,
 		kubeapi.ServerKey: old.Server, kubeapi.NamespaceKey: old.Namespace,
 	})

@@ -43,6 +43,22 @@ func (h *Handler) existing(
 	})
 }
 
+// running is call for a machine whose pod must run.
+func (h *Handler) running(
+	ctx context.Context, op string, s target.Spec, run func(*kubeapi.Client, *kubeapi.Pod) error,
+) error {
+	return h.existing(ctx, op, s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
+		pod, waiting, err := c.PodOf(ctx, set)
+		if err != nil {
+			return err
+		}
+		if waiting != "" {
+			return errors.New("it does not run, but is " + waiting)
+		}
+		return run(c, pod)
+	})
+}
+
 func busy(format string, args ...any) error {
 	return &target.Error{Class: target.Conflict, Retry: true, Err: fmt.Errorf(format, args...)}
 }
@@ -130,7 +146,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		pod, waiting, err := c.PodOf(ctx, set)
 		if err == nil {
 			m = machineOf(s.Key, set, pod)
-			m.Activity, m.Reason = waiting, waiting
+			m.Activity = waiting
 		}
 		return err
 	})
@@ -210,6 +226,13 @@ func (h *Handler) Destroy(ctx context.Context, s target.Spec) error {
 			}
 		}
 		return nil
+	})
+}
+
+// Evict deletes the pod of a machine, as the drain of its node would.
+func (h *Handler) Evict(ctx context.Context, s target.Spec) error {
+	return h.running(ctx, "evict the machine", s, func(c *kubeapi.Client, pod *kubeapi.Pod) error {
+		return c.Delete(ctx, pod)
 	})
 }
 

@@ -6,9 +6,11 @@ package kubeapi
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -52,14 +54,26 @@ var silence = sync.OnceFunc(func() { klog.SetLogger(klog.Logger{}) })
 func InCluster() bool { return os.Getenv(cluster.ServiceVariable) != "" }
 
 // Connect returns the client for the properties of a target. It sends no request.
-func Connect(properties map[string]string) (*Client, error) {
+func Connect(properties map[string]string) (*Client, error) { return Network{}.Connect(properties) }
+
+// Network says how API servers are reached. The zero value is the network of this host.
+type Network struct {
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	Wrap func(http.RoundTripper) http.RoundTripper // it gets requests with their credentials
+}
+
+// Connect is [Connect] in this network.
+func (n Network) Connect(properties map[string]string) (*Client, error) {
 	silence()
 	c := &Client{Namespace: properties[NamespaceKey]}
 	config, err := c.configure(properties)
 	if err != nil {
 		return nil, unusable(err)
 	}
-	config.UserAgent = fieldManager
+	config.UserAgent, config.WrapTransport = fieldManager, n.Wrap
+	if n.Dial != nil {
+		config.Dial, config.Proxy = n.Dial, http.ProxyURL(nil)
+	}
 	server, _, err := rest.DefaultServerUrlFor(config)
 	if err != nil {
 		return nil, unusable(err)
