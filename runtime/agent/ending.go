@@ -117,6 +117,9 @@ func (a *Agent) takeEnding(ev fsm.Event) {
 		case timerHeartbeat:
 			a.woken(ev.Timer)
 		}
+	case fsm.Connected: // the manager must know that this agent has the queue
+		a.online = !a.replaced
+		a.heartbeat()
 	case fsm.Delivered, fsm.Lost, Output, ServiceOutput:
 		if !a.replaced {
 			a.take(ev)
