@@ -26,6 +26,10 @@ type client struct {
 	named  []named // for an agent: the first instances that it named
 	paused bool    // its machine is paused
 	frozen []event // events that were due while it was paused
+
+	// After a fault.Split, the two agents of a machine refer to each other.
+	former, successor *client
+	displaced         bool // the former one has the queue
 }
 
 // timer is a Wait effect of a state machine. Its generation invalidates the events of replaced timers.
@@ -93,6 +97,10 @@ func (c *client) keep(effects []fsm.Effect) {
 
 // apply executes the effects of a state machine, in order.
 func (w *World) apply(c *client, effects []fsm.Effect) {
+	if c.successor != nil {
+		w.applyFormer(c, effects)
+		return
+	}
 	var answer fsm.Event // applied last, because a step reuses the memory of effects
 	for _, e := range effects {
 		switch e := e.(type) {

@@ -32,6 +32,12 @@ func (w *World) Break(f fault.Fault) error {
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.crash) })
 	case fault.Destroy:
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.raze) })
+	case fault.Evict:
+		return w.onMachine(f, f.Machine, w.evict)
+	case fault.Wipe:
+		return w.onMachine(f, f.Machine, w.wipe)
+	case fault.Split:
+		return w.onProcess(f, f.Machine, w.split)
 	case fault.Pause:
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.pause) })
 	case fault.Heal:
@@ -196,6 +202,7 @@ func (w *World) revive(c *client) {
 		return
 	}
 	w.thaw(c)
+	w.rejoin(c)
 	if i := w.known(c.path); i != nil {
 		i.slow = 0
 	}

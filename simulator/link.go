@@ -252,7 +252,7 @@ func (w *World) connect(c *client, gen uint64) {
 func (w *World) isCut(c *client) bool { return w.severed(c) || w.stopped }
 
 // severed reports whether no message can pass between a client and the broker.
-func (w *World) severed(c *client) bool { return c.link.cut || w.away || c.paused }
+func (w *World) severed(c *client) bool { return c.link.cut || w.away || c.paused || c.displaced }
 
 // reopen computes whether messages can pass, invalidates scheduled arrivals, and schedules them again.
 func (w *World) reopen(c *client) {

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -33,6 +34,8 @@ type box struct {
 	since         time.Duration  // when it was created
 	life          uint64         // incremented at each start or stop, so that a scheduled boot is ignored
 	journal       *agent.Journal // contents of its disk
+	epoch         string         // of the last agent process on that disk
+	evicted       bool           // it is wiped when its agent has ended
 	starts, boots int
 	touched       []*instance // instances that changed since the properties were checked
 	services      []*service
@@ -114,6 +117,10 @@ func (w *World) query(e manager.QueryMachine) {
 
 // machine handles the events of machines.
 func (w *World) machine(c *client, e event) {
+	if c.successor != nil { // it has ended
+		w.dropFormer(c.successor)
+		return
+	}
 	switch e.kind {
 	case onCreated:
 		w.made(c, e.arg == failure)
@@ -138,15 +145,13 @@ func (w *World) made(c *client, fails bool) {
 		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 		return
 	}
-	n := w.created
-	w.created++
+	c.box.address = w.nextAddress()
 	c.box.power, c.box.boots = booting, 1
-	c.box.id = fmt.Sprintf("machine-%d", n+1)
+	c.box.id = fmt.Sprintf("machine-%d", w.created)
 	c.box.since = w.now
 	if i := w.known(c.path); i != nil {
 		c.box.component = i.Declared.Component
 	}
-	c.box.address = fmt.Sprintf("10.%d.%d.%d", n/62500%250, n/250%250, n%250+1)
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "created, " + c.box.address})
 	w.target(c, profile.Configure, onConfigured, 0)
 	w.switchOn(c)
@@ -194,12 +199,17 @@ func (w *World) boot(c *client, life uint64, fails bool) {
 		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "does not boot", Problem: true})
 		return
 	}
+	if b.evicted { // its agent was killed first
+		w.wipe(c)
+		return
+	}
 	b.power = on
 	w.truth.markBelow(c.path)
 	b.starts++
+	b.epoch = message.NextEpoch(b.epoch, fmt.Sprintf("%d#%d.%d", w.options.Seed, c.index, b.starts))
 	c.agent = agent.New(agent.Config{
 		App: w.app, Scope: c.path, Address: b.address, Heartbeat: w.options.Heartbeat,
-		Epoch:  fmt.Sprintf("%d/%s#%d.%d", w.options.Seed, c.path, c.index, b.starts), // unique for each process
+		Epoch:  b.epoch,
 		BootID: fmt.Sprintf("%s#%d.%d", c.path, c.index, b.boots),
 	}, b.journal)
 	c.mind = c.agent
@@ -217,7 +227,9 @@ func (w *World) exit(c *client) {
 		c.box.journal = nil
 	}
 	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "agent ended"})
-	c.end()
+	if c.end(); c.box.evicted {
+		w.wipe(c)
+	}
 }
 
 // end removes the process of a client.
@@ -249,6 +261,7 @@ func (w *World) kill(c *client) {
 // raze ends a machine and everything on it.
 func (w *World) raze(c *client) {
 	w.kill(c)
+	w.dropFormer(c)
 	if c.box.power != gone && c.box.id != "" {
 		w.used = append(w.used, w.usage(c))
 	}

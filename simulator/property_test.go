@@ -291,6 +291,37 @@ func TestBadLinksOnlyDelay(t *testing.T) {
 	}
 }
 
+// Machines that lose their disks at any time, also over bad links, get everything back without a request.
+func TestLostDisksOnlyDelay(t *testing.T) {
+	t.Parallel()
+	for _, seed := range seeds(t) {
+		tr := newTrial(t, seed, false, func(w *World) []property.Broken {
+			mendAll(w)
+			if b := rest(w); b != nil {
+				return b
+			}
+			return w.System().Everything()
+		})
+		if len(tr.sketch.machines) > len(tr.sketch.roots) {
+			continue // inner machines are destroyed with the disk
+		}
+		c := luck(seed, "disks", "")
+		p := &plotter{chance: &c}
+		tr.begin = func(w *World) {
+			w.Do(manager.DeployAndStart{})
+			w.Run(time.Duration(seed%60) * time.Second)
+		}
+		for k, s := range tr.steps {
+			if _, op := s.(scenario.Do); op {
+				tr.steps[k] = scenario.Break{Fault: p.lostDisk(p.of(tr.sketch.machines))}
+			}
+		}
+		if !tr.run(t) {
+			return
+		}
+	}
+}
+
 // TestFound runs scenarios again that once failed in random tests. With -story it runs another file and shows all
 // messages.
 func TestFound(t *testing.T) {

@@ -263,7 +263,9 @@ func (p *plotter) fault() fault.Fault {
 	if len(p.services) > 0 && p.hits(0.3) {
 		return fault.Crash{Machine: p.of(p.paths)}
 	}
-	switch p.below(13) {
+	switch p.below(15) {
+	case 13, 14:
+		return p.lostDisk(m)
 	case 12:
 		return fault.Pause{Machine: m}
 	case 0:
@@ -282,6 +284,10 @@ func (p *plotter) fault() fault.Fault {
 		return fault.Slow{Path: p.of(p.paths), Factor: float64(2 + p.below(20))}
 	}
 	return p.linkFault(m)
+}
+
+func (p *plotter) lostDisk(m string) fault.Fault {
+	return [...]fault.Fault{fault.Evict{Machine: m}, fault.Wipe{Machine: m}, fault.Split{Machine: m}}[p.below(3)]
 }
 
 func (p *plotter) linkFault(m string) fault.Fault {

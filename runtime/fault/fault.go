@@ -22,6 +22,12 @@ type (
 	Crash struct{ Machine string }
 	// Destroy removes a machine with its disk, from outside. It cannot be restored, and its target knows this (LC-96).
 	Destroy struct{ Machine string }
+	// Evict ends a machine in order, as the drain of a node does. It comes back with an empty disk and a new address.
+	Evict struct{ Machine string }
+	// Wipe is Evict without a warning.
+	Wipe struct{ Machine string }
+	// Split is Wipe, but the former copy of the machine lives on without a link. Heal brings it back.
+	Split struct{ Machine string }
 	// Pause suspends everything on a machine, as if it had no processor time.
 	Pause struct{ Machine string }
 	// Drop loses messages on a link with a probability from 0 to 1. The sender sends them again (MS-72).
@@ -78,6 +84,9 @@ func (f Stop) Fault() string          { return words(f) }
 func (f Kill) Fault() string          { return words(f) }
 func (f Crash) Fault() string         { return words(f) }
 func (f Destroy) Fault() string       { return words(f) }
+func (f Evict) Fault() string         { return words(f) }
+func (f Wipe) Fault() string          { return words(f) }
+func (f Split) Fault() string         { return words(f) }
 func (f Pause) Fault() string         { return words(f) }
 func (f Drop) Fault() string          { return words(f) }
 func (f Delay) Fault() string         { return words(f) }

@@ -23,6 +23,18 @@ var Table = sync.OnceValue(func() *phrase.Table {
 		},
 		phrase.Form{Text: "pause {Machine}", Value: Pause{}, Does: "everything on the machine is suspended"},
 		phrase.Form{Text: "destroy {Machine}", Value: Destroy{}, Does: "the machine and its disk are lost. The target knows when asked"},
+		phrase.Form{
+			Text: "evict {Machine}", Value: Evict{},
+			Does: "the machine stops its instances, and comes back with an empty disk. In simulations and clusters",
+		},
+		phrase.Form{
+			Text: "wipe {Machine}", Value: Wipe{},
+			Does: "the machine dies, and comes back with an empty disk. In simulations only",
+		},
+		phrase.Form{
+			Text: "split {Machine}", Value: Split{},
+			Does: "an empty copy replaces the machine, which is cut off until heal. In simulations only",
+		},
 		phrase.Form{Text: "partition [{Machine}]", Value: Partition{}, Does: "no message passes; all wait. Without a machine: the broker is unreachable"},
 		phrase.Form{Text: "reset [{Machine}]", Value: Reset{}, Does: "the connection breaks once. Without a machine: all connections"},
 		phrase.Form{Text: "broker restart [{Away}]", Value: RestartBroker{}, Does: "the broker ends, and starts again at once or after a delay"},

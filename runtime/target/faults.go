@@ -28,6 +28,12 @@ type ServiceKiller interface {
 	KillService(ctx context.Context, s Spec, path string) error
 }
 
+// Evicter is a Handler whose engine starts a machine anew after its end.
+type Evicter interface {
+	// Evict asks the engine to end a machine in order. Only its volumes stay. It does not wait for the next one.
+	Evict(ctx context.Context, s Spec) error
+}
+
 // ErrNoService means that an instance has no process to kill.
 var ErrNoService = errors.New("no process of a service runs there: it is not started, has no run, or is simulated")
 

@@ -17,7 +17,7 @@ import (
 func (s *subject) directed() (list []story) {
 	families := [][]story{
 		s.bandStories(), s.levelStories(), s.unevenStories(), s.waveStories(), s.jobStories(), s.deathStories(),
-		s.outageStories(), s.repairStories(), s.pushStories(),
+		s.outageStories(), s.repairStories(), s.pushStories(), s.replayStories(),
 	}
 	for k := 0; slices.ContainsFunc(families, func(f []story) bool { return k < len(f) }); k++ {
 		for _, f := range families {
@@ -187,6 +187,15 @@ func (s *subject) outageStories() (list []story) {
 			storyOf(outage(fault.Partition{Machine: machine}, long)))
 	}
 	return append(list, storyOf(outage(fault.StopBroker{}, long)))
+}
+
+func (s *subject) replayStories() (list []story) {
+	for _, machine := range s.machines() {
+		for _, e := range s.lostDisks(machine) {
+			list = append(list, storyOf(e))
+		}
+	}
+	return list
 }
 
 func (s *subject) repairStories() (list []story) {

@@ -78,6 +78,20 @@ func (s *subject) destruction(machine string) episode {
 	return e
 }
 
+// lostDisks returns the ways in which a machine comes back with an empty disk. Machines in it do not come back.
+func (s *subject) lostDisks(machine string) []episode {
+	for _, i := range model.Walk(s.instance(machine).Children) {
+		if s.isMachine(i) {
+			return nil
+		}
+	}
+	return []episode{
+		episodeOf(scenario.Break{Fault: fault.Wipe{Machine: machine}}),
+		episodeOf(scenario.Break{Fault: fault.Evict{Machine: machine}}),
+		outage(fault.Split{Machine: machine}, 2*time.Minute),
+	}
+}
+
 // tries returns how many failures make the agent of an instance give up its start.
 func (s *subject) tries(path string) int {
 	if retries := s.app.Graph.Policy(s.instance(path).Component).Retries; retries != model.Unlimited {

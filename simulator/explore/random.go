@@ -71,6 +71,9 @@ func (d *dice) outage() episode {
 		return episode{}
 	}
 	m := d.machineOf(path)
+	if d.IntN(5) == 0 {
+		return pick(d, d.lostDisks(m))
+	}
 	return outage(pick(d, []fault.Fault{
 		fault.Crash{Machine: m},
 		fault.Pause{Machine: m},

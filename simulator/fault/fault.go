@@ -15,6 +15,9 @@ type (
 	Kill          = fault.Kill
 	Crash         = fault.Crash
 	Destroy       = fault.Destroy
+	Evict         = fault.Evict
+	Wipe          = fault.Wipe
+	Split         = fault.Split
 	Pause         = fault.Pause
 	Drop          = fault.Drop
 	Delay         = fault.Delay

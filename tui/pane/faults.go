@@ -18,6 +18,7 @@ func BreakMachine(path string) Choose {
 		breaking("p", "Pause it, with everything on it", fault.Pause{Machine: path}),
 		breaking("c", "Disconnect it from the broker", fault.Partition{Machine: path}),
 		breaking("s", "Add half a second of latency to the broker", fault.Delay{Machine: path, By: 500 * time.Millisecond}),
+		breaking("e", "Evict it: it returns with an empty disk", fault.Evict{Machine: path}),
 		breaking("h", "End all its faults", fault.Heal{Machine: path}),
 		{ID: "break.b", Key: "b", Title: "Broker: restart, stop, start", Do: func() []Intent { return []Intent{BreakBroker()} }},
 	}}

@@ -121,6 +121,10 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.end(ctx, m.at(), "crash", target.PowerOff) })
 	case fault.Destroy:
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.destroy(ctx, m) })
+	case fault.Evict:
+		return s.withInner(place{app, f.Machine}, func(m Machine) error { return evict(ctx, m) })
+	case fault.Wipe, fault.Split:
+		return errors.New("only a simulation can do that; in a cluster, evict gives a machine an empty disk")
 	case fault.Pause:
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.pause(ctx, m) })
 	case fault.Heal:
@@ -166,6 +170,14 @@ func (s *Injector) hostOf(at place) (m Machine, found bool) {
 		}
 	}
 	return m, false
+}
+
+func evict(ctx context.Context, m Machine) error {
+	e, can := target.As[target.Evicter](m.Handler, m.Properties)
+	if !can {
+		return fmt.Errorf("no engine brings this machine back; destroy loses its disk too: %w", errors.ErrUnsupported)
+	}
+	return e.Evict(ctx, m.Spec)
 }
 
 func killService(ctx context.Context, m Machine, path string) error {

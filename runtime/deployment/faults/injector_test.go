@@ -58,6 +58,13 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 			t.Error(err)
 		}
 	}
+	refused(fault.Wipe{Machine: "/vm"}, "only a simulation")
+	refused(fault.Evict{Machine: "/vm"}, "no engine brings")
+	engine := &evicter{box: b}
+	vm.Handler = engine
+	if done(fault.Evict{Machine: "/vm"}); engine.evicted != vm.Key {
+		t.Errorf("it evicts %v", engine.evicted)
+	}
 	done(fault.Crash{Machine: "/vm"})
 	refused(fault.Kill{Machine: "/vm"}, "no agent runs at /vm now")
 	refused(fault.Stop{Machine: "/vm"}, "no agent runs at /vm now")
@@ -88,4 +95,14 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 		t.Error("a new machine is silent")
 	}
 	done(fault.Pause{Machine: "/vm"})
+}
+
+type evicter struct {
+	*box
+	evicted target.Key
+}
+
+func (e *evicter) Evict(_ context.Context, s target.Spec) error {
+	e.evicted = s.Key
+	return nil
 }

@@ -1,0 +1,123 @@
+package simulator
+
+import (
+	"fmt"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+// nextAddress returns an address that no machine has had.
+func (w *World) nextAddress() string {
+	n := w.created
+	w.created++
+	return fmt.Sprintf("10.%d.%d.%d", n/62500%250, n/250%250, n%250+1)
+}
+
+// evict asks an agent to end with its machine. One that does not run cannot take part.
+func (w *World) evict(c *client) {
+	if c.agent == nil || c.paused {
+		w.wipe(c)
+		return
+	}
+	c.box.evicted, c.box.touched = true, nil
+	w.step(c, agent.Stopping{Reason: message.Ended})
+}
+
+// wipe starts a machine anew, with an empty disk and another address. The machines in it are lost.
+func (w *World) wipe(c *client) {
+	b, l := c.box, &c.link
+	w.withInner(c, func(inner *client) {
+		if inner != c {
+			w.raze(inner)
+		}
+	})
+	if w.crash(c); !b.evicted || !l.open {
+		l.out, l.head = nil, 0
+		w.reopen(c)
+	}
+	b.journal, b.epoch, b.evicted, b.touched, b.address = nil, "", false, nil, w.nextAddress()
+	b.boots++
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "starts with an empty disk, " + b.address})
+	if i := w.known(c.path); i != nil {
+		i.Address = b.address
+		resetWeights(&i.Instance)
+		w.bury(&i.Instance, "its disk is lost")
+	}
+	w.switchOn(c)
+}
+
+// split wipes a machine, and keeps its agent aside with what that has not sent yet.
+func (w *World) split(c *client) {
+	if c.former == nil && !c.box.evicted && w.registered(c) && !c.agent.Journal().Empty() {
+		f := w.client(c.path, nil)
+		f.successor, f.agent, f.queue, f.box = c, c.agent, c.queue, &box{power: gone}
+		f.run.id, f.link.out, f.link.head = c.run.id, c.link.out, c.link.head
+		f.link.survive()
+		c.former = f
+	}
+	w.wipe(c)
+}
+
+// registered reports whether the manager has heard the present copy of a machine.
+func (w *World) registered(c *client) bool { return w.Status(c.path).Address == c.box.address }
+
+// rejoin brings back the former agent of a machine in the worst way: it gets the queue, and its successor has to wait.
+// If the manager knows no successor yet, the engine is the first to end it.
+func (w *World) rejoin(c *client) {
+	f := c.former
+	if f == nil || c.displaced {
+		return
+	}
+	if !w.registered(c) {
+		w.dropFormer(c)
+		return
+	}
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "the replaced agent is back"})
+	if c.displaced = true; c.mind != nil && c.link.connected {
+		w.lost(c, "another agent has the queue")
+	}
+	f.mind, w.owners[c.queue-1] = f.agent, f.index
+	w.apply(f, f.agent.Start(w.clock()))
+	if f.run.id != 0 {
+		f.run.began = w.now
+		w.endIn(f, 0)
+	}
+	w.join(f)
+}
+
+// dropFormer ends the former agent of a machine, and gives the queue back.
+func (w *World) dropFormer(c *client) {
+	if f := c.former; f != nil {
+		f.end()
+		c.former, c.displaced, w.owners[c.queue-1] = nil, false, c.index
+		w.heal(c)
+	}
+}
+
+// applyFormer is apply for an agent that was replaced. Its instances are not those of the application any more.
+func (w *World) applyFormer(f *client, effects []fsm.Effect) {
+	for _, e := range effects {
+		switch e := e.(type) {
+		case fsm.Publish:
+			w.send(f, posted{what: publication, to: e.To, msg: e.Msg})
+		case fsm.Wait:
+			w.wait(f, e)
+		case agent.Run:
+			if f.agent.IsReplaced() && e.Op != lifecycle.Stop {
+				w.fail("a replaced agent only stops", e.View.Path, "runs "+e.Op.String())
+			}
+			text := fmt.Sprintf("the replaced agent runs %s of %s", e.Op, e.View.Path)
+			w.note(trace.Entry{Kind: trace.Machine, Path: f.path, Text: text})
+			f.run = running{id: e.ID, began: w.now}
+			w.endIn(f, 0)
+		case agent.Exit:
+			w.note(trace.Entry{Kind: trace.Machine, Path: f.path, Text: "the replaced agent ended"})
+			f.end()
+			w.at(f, onTerminated, 0, 0)
+		}
+	}
+}
