@@ -1,4 +1,4 @@
-// Package cluster has what the handlers of Kubernetes and Swarm share.
+// Package cluster has what the handlers of clusters share.
 package cluster
 
 import (
