@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker/hostimage"
 )
@@ -78,4 +79,18 @@ func programMounts() []mount.Mount {
 		list = append(list, mount.Mount{Type: mount.TypeBind, Source: "/" + dir, Target: "/" + dir, ReadOnly: true})
 	}
 	return list
+}
+
+// TagForOthers gives an image another name, unless it only works on this host.
+func (e *Engine) TagForOthers(ctx context.Context, tag, name string) error {
+	bare, err := e.borrows(ctx, tag)
+	if bare {
+		err = fmt.Errorf("%w, so other hosts cannot use it", errBorrowed)
+	} else if err == nil {
+		_, err = e.api.ImageTag(ctx, client.ImageTagOptions{Source: tag, Target: name})
+	}
+	if err != nil {
+		return fmt.Errorf("name the image %s: %w", name, err)
+	}
+	return nil
 }

@@ -22,12 +22,12 @@ import (
 func imageCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "image",
-		Short: "Build, list, save and load the images of machines",
+		Short: "Build, list, save, load and push the images of machines",
 		Long: "Machines that are containers (handler = docker) use images with the Debian packages that they need. These images are built\n" +
 			"when the application starts. With these commands you can build them earlier, or copy them to a host without network.",
 		Args: cobra.NoArgs,
 	}
-	cmd.AddCommand(imageBuild(s), imageList(s), imageSave(s), imageLoad(s), imageRemove(s))
+	cmd.AddCommand(imageBuild(s), imageList(s), imageSave(s), imageLoad(s), imagePush(s), imageRemove(s))
 	return cmd
 }
 

@@ -14,6 +14,10 @@ var Cluster = []Key{
 		Does: "The image of the machines, with bash and coreutils. Without it, that of the model, or a small Debian.",
 	},
 	{
+		Name: "engine.registry", Example: "REGISTRY/team",
+		Does: "Where `roboconf image push` puts the images with the packages of the model, and machines get them.",
+	},
+	{
 		Name: "engine.cpus", Type: Amount, Example: "0.5", Model: true,
 		Does: "The processors that are reserved for a machine, and that it may use at most.",
 	},

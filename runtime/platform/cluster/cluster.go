@@ -103,13 +103,14 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 		all[cluster.VariablePrefix+name] = value
 	}
 	platform.AddDescription(all, m.Properties)
-	if all[cluster.ImageKey] == "" && cmp.Or(plain[modelImage], cluster.StockImage) == cluster.StockImage {
+	pushed, _ := pushedImage(all, plain)
+	if all[cluster.ImageKey]+pushed == "" && cmp.Or(plain[modelImage], cluster.StockImage) == cluster.StockImage {
 		// Recipes find the same programs as in the containers of a lab.
 		packages := slices.Concat(hostimage.Minimal, targetkeys.Items(all[target.PackagesKey]))
 		all[target.PackagesKey] = strings.Join(packages, ", ")
 	}
 	for key, value := range map[string]string{
-		cluster.ImageKey:      cmp.Or(all[cluster.ImageKey], plain[modelImage]),
+		cluster.ImageKey:      cmp.Or(all[cluster.ImageKey], pushed, plain[modelImage]),
 		cluster.MemoryKey:     cmp.Or(all[cluster.MemoryKey], plain[modelMemory]),
 		cluster.AgentsKey:     p.agents.String(),
 		target.ManagerAddress: p.managerAddress(),

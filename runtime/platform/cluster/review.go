@@ -18,7 +18,7 @@ import (
 // Review implements platform.Reviewer.
 func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blockers []string) {
 	var specs []target.Spec
-	var installing, volatile, unused []string
+	var installing, pushed, volatile, unused []string
 	g := q.Template.App.Graph
 	for m := range platform.ModelMachines(q.Template) {
 		st := q.Status(m.Path)
@@ -41,7 +41,9 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 		}
 		key := target.Key{Domain: p.Domain, App: q.App, Scope: m.Path, Gen: st.Gen + 1}
 		specs = append(specs, target.Spec{Key: key, Origin: p.Origin, Component: m.Component, Properties: properties})
-		if properties[target.PackagesKey]+platform.ModelKeys(described)[model.DockerPackages] != "" {
+		if name, _ := pushedImage(target.For(p.Target, m.Path, m.Component), described); name != "" {
+			pushed = append(pushed, name)
+		} else if properties[target.PackagesKey]+platform.ModelKeys(described)[model.DockerPackages] != "" {
 			installing = append(installing, m.Path)
 		}
 		if len(targetkeys.VolumesOf(properties)) == 0 {
@@ -59,6 +61,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 	return slices.Concat(r.Notes,
 		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders", volatile),
 		warn("packages that the image lacks are installed again after each move: %s", installing),
+		warn("the registry must have %s; roboconf image push sends it", slices.Compact(slices.Sorted(slices.Values(pushed)))),
 		warn("a cluster does not use %s", slices.Compact(slices.Sorted(slices.Values(unused)))),
 	), append(blockers, r.Blockers...)
 }

@@ -1,0 +1,39 @@
+package cluster
+
+import (
+	"strings"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// registryKey names where the images that a lab builds are pushed to.
+const registryKey = "engine.registry"
+
+// Images returns the images that the machines of an environment expect in its registries, by their names there.
+func Images(environment map[string]string, t *template.Template) map[string]docker.Image {
+	all := map[string]docker.Image{}
+	for m := range platform.Machines(t.App) {
+		described, _ := platform.Described(t.App.Graph, m, t.Targets)
+		if name, image := pushedImage(target.For(environment, m.Path, m.Component), described); name != "" {
+			all[name] = image
+		}
+	}
+	return all
+}
+
+// pushedImage returns the image of a machine in a lab, and its name in the registry of a target. The name is "" if the
+// target uses none, or nothing has to be built.
+func pushedImage(own, described map[string]string) (name string, image docker.Image) {
+	if own[registryKey] == "" || own[cluster.ImageKey] != "" {
+		return "", image
+	}
+	if image = docker.ImageOf(platform.ModelKeys(described)); image.On == nil {
+		return "", image
+	}
+	// Some registries allow only one name below an account.
+	return strings.TrimSuffix(own[registryKey], "/") + "/" + strings.ReplaceAll(image.Tag, "/", "-"), image
+}
