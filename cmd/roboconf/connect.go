@@ -81,6 +81,11 @@ func openRemote(dir, name string, o remote.Options) (*remote.Application, error)
 	}
 	o.Platforms = platforms()
 	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, serveWord, server.Committed(), selectorOf(dir, name).command
+	if e.Manager.IsPod() {
+		if o, err = withPod(o, e); err != nil {
+			return nil, err
+		}
+	}
 	return remote.Open(e, o)
 }
 

@@ -26,7 +26,7 @@ func envCommand(s streams) *cobra.Command {
 			"container engine. It is two ordinary files in the folder .roboconf of the application.",
 		Example: "  roboconf env add staging --on ec2\n  roboconf push --to staging",
 	}
-	cmd.AddCommand(envAddCommand(s), envListCommand(s), envPricesCommand(s), envRemoveCommand(s))
+	cmd.AddCommand(envAddCommand(s), envListCommand(s), envPricesCommand(s), envRoleCommand(s), envRemoveCommand(s))
 	for _, sub := range cmd.Commands() {
 		sub.Flags().String("site", "", "the application, in place of DIR")
 	}

@@ -25,7 +25,7 @@ func openCommand(s streams) *cobra.Command {
 		Short: "Show a deployment in the browser",
 		Long: "Opens the console of the manager, at the instance with PATH if one is given. The link logs one browser in\n" +
 			"for 12 hours. It works once, within 10 minutes. A reader's link only shows this application.\n" +
-			"A manager on another host is reached through SSH until Ctrl-C, and opens no port for that.",
+			"A manager on another host is reached through a tunnel until Ctrl-C, and opens no port for that.",
 		Example: "  roboconf open\n  roboconf open /back/mysql --view logs --at staging\n" +
 			"  roboconf open --role reader --print",
 		Args: cobra.MaximumNArgs(2),
@@ -84,7 +84,7 @@ func (o openOptions) run(ctx context.Context, s streams, path string) error {
 	if tunnel == nil {
 		return nil
 	}
-	s.tell("the console is reached through SSH until you press Ctrl-C")
+	s.tell("the console is reached through a tunnel until you press Ctrl-C")
 	if err := tunnel.Wait(); ctx.Err() == nil {
 		return err
 	}

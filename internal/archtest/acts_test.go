@@ -31,7 +31,8 @@ var withoutRoute = map[string]string{
 	"login: logout": onHost,
 
 	"image: image": onHost, "image: build": onHost, "image: list": onHost, "image: load": onHost,
-	"image: remove": onHost, "image: save": onHost, "trust: list": onHost, "version: version": onHost,
+	"image_push: push": onHost,
+	"image: remove":    onHost, "image: save": onHost, "trust: list": onHost, "version: version": onHost,
 
 	"agent: __agent": isPart, "broker: __broker": isPart, "manage: __manage": isPart, "manage: __serve": isPart,
 
@@ -59,7 +60,7 @@ var forScripts = map[string]string{
 // wiring is what commands may call in package deployment: it names and finds deployments, and acts on none.
 var wiring = []string{
 	"Host.Find", "Host.Identify", "Host.List", "Host.Uses", "In", "Options.Host", "Record.Reference", "Root",
-	"SplitReference", "TrustIn",
+	"SplitReference", "TrustIn", "ClusterDomain",
 	"ReadTemplate", // it only reads the files of a folder
 }
 

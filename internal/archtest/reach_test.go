@@ -334,6 +334,9 @@ var mayReach = []importRule{
 		runtime/managerd/preferences runtime/platform/... runtime/target/cloud
 		runtime/plugin/mounts
 		runtime/target/embedded runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
+	{"runtime/platform/cluster", "cmd passes the engines in; images have the names of a lab", platformTypes + engine + `
+		docker docker/aptconfig docker/hostimage internal/proxy runtime/platform/join runtime/target/cloud
+		runtime/target/cluster runtime/target/userdata`},
 	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + "docker/..."},
 	{"runtime/platform/join", "it serves the machines of any provider", platformTypes + `
 		internal/proxy runtime/target/cloud runtime/target/userdata`},
@@ -370,6 +373,7 @@ var mayReach = []importRule{
 	{"runtime/target/azure/azuretest", "it is a fake that shares no code with the handler or its SDK", `
 		runtime/target runtime/target/cloud/cloudtest`},
 	{"runtime/target/cloud", "it has what the handlers of clouds share", clouds},
+	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/embedded", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/targetkeys internal/i18n model/diag model/source golang.org/x/crypto

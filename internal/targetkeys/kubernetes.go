@@ -37,8 +37,14 @@ var kubernetes = Handler{
 		},
 		{Name: "engine.constraint", Example: "disk=ssd", Does: "The nodes on which machines can run."},
 	}, Cluster, []Key{
-		{Name: "kubernetes.manager.image", Example: "debian:bookworm", Does: "The image of the manager's pod."},
-		{Name: "kubernetes.manager.cpus", Type: Amount, Default: "0.25", Does: "The processors of the manager's pod."},
+		{
+			Name: "kubernetes.manager.image", Example: "debian:bookworm",
+			Does: "The manager's image. Without it, `engine.image` or a small Debian.",
+		},
+		{
+			Name: "kubernetes.manager.cpus", Type: Amount, Default: "0.25",
+			Does: "Reserved for the manager, which may use four times as many.",
+		},
 		{Name: "kubernetes.manager.memory", Default: "512m", Does: "The memory of the manager's pod."},
 		{Name: "kubernetes.manager.storage-class", Example: "standard", Does: "The storage class of the manager's volume."},
 	}),

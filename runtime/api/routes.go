@@ -25,6 +25,7 @@ const (
 	GatewayOnly        // it needs no manager, or begins or ends one
 	Stream             // its response has any number of values
 	AlsoTCP            // with GatewayOnly: a manager answers it on TCP, where clients have no gateway
+	AnyHost            // without a deployment it only needs files and targets, so any host can answer it
 )
 
 // Endpoint describes a request.
@@ -104,9 +105,9 @@ var (
 		"Names files for a plan by their digests, and learns which contents the host lacks")
 	PostContents = route[Contents, None]("POST /v1/contents", Author, 0,
 		"Sends the contents of files")
-	GetPlan = route[PlanQuery, Plan]("GET /v1/plan", Reader, 0,
+	GetPlan = route[PlanQuery, Plan]("GET /v1/plan", Reader, AnyHost,
 		"The steps that bring the deployment to the state of its files")
-	GetRehearsal = route[RehearsalQuery, Rehearsal]("GET /v1/rehearsal", Reader, 0,
+	GetRehearsal = route[RehearsalQuery, Rehearsal]("GET /v1/rehearsal", Reader, AnyHost,
 		"A simulation of the plan that was made last")
 	PostApply = route[ApplyRequest, ApplyPart]("POST /v1/apply", Author, Stream,
 		"Applies a plan; it continues when its client ends")
@@ -174,15 +175,15 @@ var (
 
 	PostShell = route[ShellRequest, ShellOutput]("POST /v1/shell", Admin, Stream,
 		"Runs a program on a machine, with the body as its input")
-	GetPreflight = route[PreflightQuery, Preflight]("GET /v1/preflight", Admin, GatewayOnly,
+	GetPreflight = route[PreflightQuery, Preflight]("GET /v1/preflight", Admin, GatewayOnly|AnyHost,
 		"Where the machines would be, and whether they can be created there")
-	GetOrphans = route[None, Orphan]("GET /v1/orphans", Reader, GatewayOnly|Stream,
+	GetOrphans = route[None, Orphan]("GET /v1/orphans", Reader, GatewayOnly|Stream|AnyHost,
 		"Machines and volumes that no deployment knows; an error follows if hosts do not answer")
-	PostClean = route[CleanRequest, None]("POST /v1/clean", Admin, GatewayOnly,
+	PostClean = route[CleanRequest, None]("POST /v1/clean", Admin, GatewayOnly|AnyHost,
 		"Removes orphans")
-	GetVolumes = route[None, []Volume]("GET /v1/volumes", Reader, GatewayOnly,
+	GetVolumes = route[None, []Volume]("GET /v1/volumes", Reader, GatewayOnly|AnyHost,
 		"The volumes in the container engine of the environment or of the host, and the free ones in its clouds")
-	PostVolumeRemoval = route[NamesRequest, string]("POST /v1/volumes/removal", Admin, GatewayOnly|Stream,
+	PostVolumeRemoval = route[NamesRequest, string]("POST /v1/volumes/removal", Admin, GatewayOnly|Stream|AnyHost,
 		"Removes volumes with their content, and names each one that is gone")
 	GetSecrets = route[None, []string]("GET /v1/secrets", Admin, GatewayOnly|AlsoTCP,
 		"The names of the secrets of the host")

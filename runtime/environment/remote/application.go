@@ -29,6 +29,9 @@ type Application struct {
 	name  string
 	state State
 
+	standIn *client.Client // nil without a Pod
+	dismiss func() error
+
 	mu       sync.Mutex
 	env      environment.Environment // as the files were read last
 	program  string                  // the name of the programs that are used there; "" before the first request
@@ -49,14 +52,14 @@ type Options struct {
 	Progress  func(string)
 	// CommandLine returns a command about the application, as its user would type it.
 	CommandLine func(words string) string
-	// Pod is the host of a manager in a cluster; nil for SSH. StandIn is a gateway of this host, see withoutPod.
+	// Pod is the host of a manager in a cluster; nil for SSH. StandIn starts a gateway of this host, see withoutPod.
 	Pod     Pod
-	StandIn *client.Client
+	StandIn func() (_ *client.Client, disconnect func() error)
 }
 
 // Open returns an application in an environment with a manager on another host. It connects with the first request.
 func Open(e environment.Environment, o Options) (r *Application, err error) {
-	r = &Application{Options: o, env: e, name: nameOf(o.Dir)}
+	r = &Application{Options: o, env: e, name: NameOf(o.Dir)}
 	if r.name == "" {
 		return nil, fmt.Errorf("%s has no descriptor with the name of the application", o.Dir)
 	}
@@ -65,13 +68,15 @@ func Open(e environment.Environment, o Options) (r *Application, err error) {
 	}
 	if o.Pod != nil {
 		r.conn = &Connection{o.Pod}
+		r.standIn, r.dismiss = o.StandIn()
 		return r, nil
 	}
 	r.conn, err = Connect(e.Manager, o.Quiet)
 	return r, err
 }
 
-func nameOf(dir string) string {
+// NameOf returns the name of the application in a folder; "" if it has none.
+func NameOf(dir string) string {
 	return load.Dir(os.DirFS(dir), load.Options{}, nil).App.Descriptor.Name
 }
 
@@ -83,6 +88,9 @@ func (r *Application) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	defer r.conn.Close()
+	if r.standIn != nil {
+		_ = r.dismiss() // it has no manager
+	}
 	if err := r.tunnel.close(); !r.broken {
 		return err
 	}

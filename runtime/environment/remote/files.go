@@ -24,7 +24,7 @@ func (r *Application) sendFiles(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return err
 	}
-	if e.Manager != r.env.Manager || nameOf(r.Dir) != r.name {
+	if e.Manager != r.env.Manager || NameOf(r.Dir) != r.name {
 		return fmt.Errorf("the files name another manager or application now; close %s, then open it again", e.Name)
 	}
 	r.admitted = r.admitted && maps.Equal(e.Target, r.env.Target)

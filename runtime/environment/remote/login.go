@@ -38,7 +38,7 @@ type Manager struct {
 // OpenManager returns an application of the manager of a login. It connects with the first request.
 func OpenManager(l client.Login, n Named) (m *Manager, err error) {
 	if n.Dir != "" {
-		if n.Name = nameOf(n.Dir); n.Name == "" {
+		if n.Name = NameOf(n.Dir); n.Name == "" {
 			return nil, fmt.Errorf("%s has no descriptor with the name of the application", n.Dir)
 		}
 	}

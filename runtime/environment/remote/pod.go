@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -12,10 +13,12 @@ type Pod interface {
 	Runner
 	// Exists reports whether it is installed.
 	Exists(ctx context.Context) (bool, error)
-	// Install creates it, or brings it in line with the environment. It may be repeated.
+	// Install creates it, or brings it in line with the environment. Then it runs.
 	Install(ctx context.Context, progress func(string)) error
 	// Await waits until it runs.
 	Await(ctx context.Context, progress func(string)) error
+	// Unused reports whether it does not run, and has no machines.
+	Unused(ctx context.Context) (bool, error)
 	// Remove removes it. The next one finds the files again if they are kept.
 	Remove(ctx context.Context, keepFiles bool, progress func(string)) error
 }
@@ -31,13 +34,19 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 			return true, err
 		}
 	}
+	if _, removes := request.Parameters.(*api.RemovalRequest); removes && exists && r.Pod != nil {
+		// Only a gateway can ask for the confirmation of a protected environment, so the files stay.
+		if unused, err := r.Pod.Unused(ctx); err != nil {
+			return true, err
+		} else if unused {
+			return true, cmp.Or(r.Pod.Remove(ctx, true, r.Progress), r.notDeployed())
+		}
+	}
 	if exists {
 		return false, nil
 	}
-	switch request.Endpoint {
-	case api.GetPlan.Endpoint, api.GetRehearsal.Endpoint, api.GetPreflight.Endpoint, api.GetOrphans.Endpoint,
-		api.PostClean.Endpoint, api.GetVolumes.Endpoint, api.PostVolumeRemoval.Endpoint:
-		return true, r.StandIn.Transport(ctx, request, take)
+	if request.Traits&api.AnyHost != 0 {
+		return true, r.standIn.Transport(ctx, request, take)
 	}
 	switch q, manages := request.Parameters.(*api.ManagerRequest); {
 	case lent:

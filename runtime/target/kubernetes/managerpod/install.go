@@ -1,0 +1,142 @@
+package managerpod
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// Install creates the objects of the manager or brings them in line with the options, and waits until its pod runs.
+func (p *Pod) Install(ctx context.Context, progress func(string)) error {
+	announce := sync.OnceFunc(func() { progress("installing the manager in " + p.String()) })
+	err := p.poll(ctx, p.limits().Unknown, progress, func(ctx context.Context) (string, bool, error) {
+		return "", false, p.apply(ctx, announce)
+	})
+	if err != nil {
+		return err
+	}
+	return p.poll(ctx, p.limits().Creating, progress, p.obstacle)
+}
+
+func (p *Pod) apply(ctx context.Context, announce func()) error {
+	var (
+		set     kubeapi.StatefulSet
+		service kubeapi.Service
+		claim   kubeapi.PersistentVolumeClaim
+	)
+	for _, o := range []kubeapi.Object{&set, &service, &claim} {
+		if _, err := p.find(ctx, o); err != nil {
+			return err
+		}
+	}
+	grants, err := p.mayGrant(ctx)
+	if err == nil && set.UID == "" {
+		if err = p.tryPod(ctx, grants); err == nil {
+			announce()
+		}
+	}
+	if err != nil {
+		return err
+	}
+	// Machines know the address, so a Service that somebody deleted gets the same one again.
+	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressNote]))
+	if err = p.api.Apply(ctx, next); err == nil && grants {
+		err = p.grant(ctx)
+	}
+	if err == nil && claim.UID == "" { // its class cannot change, and it may have been enlarged
+		err = p.api.Apply(ctx, p.claim())
+	}
+	if err != nil {
+		return err
+	}
+	return p.api.Apply(ctx, p.set(next.Spec.ClusterIP))
+}
+
+// mayGrant reports whether the user can give the manager its account. Otherwise an administrator does.
+func (p *Pod) mayGrant(ctx context.Context) (bool, error) {
+	denied, err := p.api.Denied(ctx, accountRules())
+	return len(denied) == 0 && err == nil, err
+}
+
+// grant applies those objects of the account that no administrator has made.
+func (p *Pod) grant(ctx context.Context) error {
+	stored := p.account(kubeapi.Meta{})
+	for i, o := range p.account(p.meta()) {
+		found, err := p.api.Get(ctx, p.name(), stored[i])
+		if err == nil && (!found || p.owns(stored[i])) {
+			err = p.api.Apply(ctx, o)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// errNoAccount reports that neither the user nor an administrator provides the account.
+var errNoAccount = errors.New("the manager needs an account with a Role, which you may not create")
+
+// tryPod returns why the pod would be refused. Its StatefulSet would be accepted, and then wait for ever.
+func (p *Pod) tryPod(ctx context.Context, grants bool) error {
+	pod := &kubeapi.Pod{Meta: p.meta(), Spec: p.set("").Spec.Template.Spec}
+	if grants {
+		pod.Spec.ServiceAccountName = ""
+	}
+	err := p.api.DryRun(ctx, pod)
+	// The text is that of plugin/pkg/admission/serviceaccount in Kubernetes.
+	if err != nil && !grants && strings.Contains(err.Error(), "error looking up service account") {
+		return fmt.Errorf("%w; roboconf env role %s prints them for an administrator", errNoAccount, p.Environment)
+	}
+	return err
+}
+
+// Remove removes what Install has made. With keepFiles, a claim that was ever used stays.
+func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(string)) error {
+	progress("removing the manager")
+	var claim kubeapi.PersistentVolumeClaim
+	if _, err := p.find(ctx, &claim); err != nil {
+		return err
+	}
+	grants, err := p.mayGrant(ctx)
+	if err != nil {
+		return err
+	}
+	objects := []kubeapi.Object{&kubeapi.StatefulSet{}, &kubeapi.Pod{}}
+	if keepFiles && claim.Spec.VolumeName != "" {
+		progress("the volume " + p.name() + " keeps its secrets for the next push; destroy --volumes removes it")
+	} else {
+		objects = append(objects, &claim)
+	}
+	if grants {
+		objects = append(objects, p.account(kubeapi.Meta{})...)
+	}
+	for _, o := range append(objects, &kubeapi.Service{}) {
+		if err := p.delete(ctx, o, progress); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// delete removes the object of a kind if a push has made it, and waits until it is gone.
+func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(string)) error {
+	name := p.name()
+	if _, is := o.(*kubeapi.Pod); is {
+		name = kubeapi.PodName(name)
+	}
+	return p.poll(ctx, p.limits().Deleting, progress, func(ctx context.Context) (string, bool, error) {
+		if found, err := p.api.Get(ctx, name, o); !found || !p.owns(o) {
+			return "", false, err
+		}
+		why := "waiting for its " + o.Resource().Kind + " to end"
+		if pod, is := o.(*kubeapi.Pod); is { // it goes with its StatefulSet
+			return cmp.Or(pod.Obstacle(), why), false, nil
+		}
+		return why, false, p.api.Delete(ctx, o)
+	})
+}

@@ -1,0 +1,138 @@
+// Package managerpod provides the pod in which a manager runs beside its machines.
+//
+// It acts on the host of the user, with their rights. The pod has a stock image: programs and state are on its claim.
+package managerpod
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// Options say which manager it is.
+type Options struct {
+	Domain, App, Environment string
+	Target                   map[string]string // with its secrets
+	Listen                   string            // the address of its console; "" for none
+}
+
+// Pod is the host of one manager.
+type Pod struct {
+	Options
+	api      *kubeapi.Client
+	machines target.Handler
+	workload cluster.Workload
+}
+
+// Open returns the pod of a manager, which need not exist. machines is the handler of the target.
+func Open(api *kubeapi.Client, machines target.Handler, o Options) (*Pod, error) {
+	w, err := workloadOf(o.Target)
+	return &Pod{o, api, machines, w}, err
+}
+
+// String names the pod for users.
+func (p *Pod) String() string { return "the pod " + p.api.Namespace + "/" + kubeapi.PodName(p.name()) }
+
+// Close closes the connections.
+func (p *Pod) Close() { p.api.Close() }
+
+// Run runs a program in the pod.
+func (p *Pod) Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error {
+	streams := cluster.Terminal{In: in, Out: out, Err: complaints}
+	exit, err := p.api.Exec(ctx, kubeapi.PodName(p.name()), container, command, streams)
+	if err == nil && exit != 0 {
+		err = fmt.Errorf("exit code %d", exit)
+	}
+	return err
+}
+
+// Exists reports whether it is installed, at least in part. The Service is created first, and removed last.
+func (p *Pod) Exists(ctx context.Context) (bool, error) {
+	for _, o := range []kubeapi.Object{&kubeapi.Service{}, &kubeapi.StatefulSet{}} {
+		if found, err := p.find(ctx, o); found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
+}
+
+// find reads an object of the manager. It is an error if something else has its name.
+func (p *Pod) find(ctx context.Context, o kubeapi.Object) (found bool, err error) {
+	if found, err = p.api.Get(ctx, p.name(), o); found && !p.owns(o) {
+		return false, fmt.Errorf("the manager needs the name of the %s %s, which roboconf did not make; "+
+			"remove that, or use another namespace", o.Resource().Kind, p.name())
+	}
+	return found, err
+}
+
+// obstacle says why the pod does not run as its StatefulSet describes it; "" if it does. lasts is set if waiting is
+// of no use.
+func (p *Pod) obstacle(ctx context.Context) (why string, lasts bool, err error) {
+	var set kubeapi.StatefulSet
+	found, err := p.find(ctx, &set)
+	if !found || set.Spec.Replicas == 0 {
+		return "its StatefulSet is missing or scaled to 0; roboconf push --to " + p.Environment + " restores it", true, err
+	}
+	pod, why, err := p.api.PodOf(ctx, &set)
+	if pod != nil && why == "" && pod.Annotations[revisionNote] != set.Spec.Template.Meta.Annotations[revisionNote] {
+		why = "waiting for a pod with its new settings"
+	}
+	return why, false, err
+}
+
+// movePatience is how long a command waits for a pod that may be moving to another node.
+const movePatience = 20 * time.Second
+
+// Await waits for a short while until the pod runs.
+func (p *Pod) Await(ctx context.Context, progress func(string)) error {
+	return p.poll(ctx, movePatience, progress, p.obstacle)
+}
+
+// poll asks until there is no obstacle, and tells each one that stays for a moment. It outlasts an API server that is away.
+func (p *Pod) poll(
+	ctx context.Context, limit time.Duration, progress func(string),
+	obstacle func(context.Context) (why string, lasts bool, err error),
+) error {
+	const pause, moment = 200 * time.Millisecond, 3 * time.Second
+	began, told := time.Now(), map[string]bool{}
+	for last, since := "", began; ; {
+		why, lasts, err := obstacle(ctx)
+		if err != nil && target.MayRetry(err) && ctx.Err() == nil {
+			why, lasts, err = err.Error(), false, nil
+		}
+		switch {
+		case err != nil, why == "":
+			return err
+		case lasts, time.Since(began) > limit:
+			return fmt.Errorf("the manager in %s: %s", p, why)
+		case why != last:
+			last, since = why, time.Now()
+		case !told[why] && time.Since(since) > moment:
+			told[why] = true
+			progress("the manager: " + why)
+		}
+		if err := target.Pause(ctx, min(max(pause, time.Since(began)/20), moment)); err != nil {
+			return fmt.Errorf("the manager in %s: %s: %w", p, why, err)
+		}
+	}
+}
+
+// Unused reports whether the pod does not run and has no machines, as after a first push that failed.
+func (p *Pod) Unused(ctx context.Context) (bool, error) {
+	why, _, err := p.obstacle(ctx)
+	if why == "" || err != nil {
+		return false, err
+	}
+	machines, err := p.machines.List(ctx, p.Target, p.Domain)
+	return len(machines) == 0 && err == nil, err
+}
+
+func (p *Pod) limits() target.Limits {
+	limits, _ := target.LimitsOf(p.Target, target.DefaultLimits()) // the check of the files reports wrong ones
+	return limits
+}
