@@ -164,7 +164,8 @@ func (k kind) open(t testing.TB, start func(context.Context) (*Bed, error)) *Bed
 	case b.Dir == "":
 		b, err = start(t.Context())
 	case held(b.Dir):
-		err = b.load(k)
+		b.Dir, err = filepath.EvalSymlinks(b.Dir)
+		err = errors.Join(err, b.load(k))
 	default:
 		err = fmt.Errorf("no bed runs in %s: start one, or unset %s", b.Dir, k.variable)
 	}

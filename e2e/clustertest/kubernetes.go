@@ -217,19 +217,32 @@ func (k *Kubernetes) Undrain(t testing.TB, n Node) {
 	k.Do(t, "PATCH", "/api/v1/nodes/"+n.Name, `{"spec": {"unschedulable": false}}`)
 }
 
+// KillContainers kills the containers of a node, as a loss of power does. The kubelet is suspended, so that it restarts
+// none, until InService or the end of the test.
+func (k *Kubernetes) KillContainers(t testing.TB, n Node) {
+	t.Helper()
+	t.Cleanup(func() { k.InService(t, n) })
+	k.Run(t, n, `kill -STOP "$(</run/kubelet.pid)"`)
+	wait.True(t, "the end of the containers of "+n.Name, func() bool {
+		return k.Run(t, n, `for task in $(ctr -n k8s.io tasks list -q); do
+			ctr -n k8s.io tasks kill --all -s KILL "$task"; echo "$task"; done`) == ""
+	})
+}
+
 const outOfService = "node.kubernetes.io/out-of-service"
 
 // OutOfService taints a lost node until InService or the end of the test, so that its pods start elsewhere. The
-// containers of a node that is only cut off go on.
+// containers of a node that is only cut off go on: call KillContainers first.
 func (k *Kubernetes) OutOfService(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { k.InService(t, n) })
 	k.replaceTaint(t, n, map[string]string{"key": outOfService, "value": "nodeshutdown", "effect": "NoExecute"})
 }
 
-// InService undoes OutOfService.
+// InService undoes OutOfService and KillContainers.
 func (k *Kubernetes) InService(t testing.TB, n Node) {
 	t.Helper()
+	k.Run(t, n, `kill -CONT "$(</run/kubelet.pid)"`)
 	k.replaceTaint(t, n)
 }
 

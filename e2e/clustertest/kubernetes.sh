@@ -101,6 +101,7 @@ start_node() {
 		clusterDNS: [$gateway]
 	EOF
 	daemon "$name-kubelet" ./kubernetes kubelet --config /etc/kubelet.yaml --kubeconfig kubeconfig --node-ip "$address"
+	echo $! >/run/kubelet.pid
 	daemon "$name-proxy" ./kubernetes proxy --kubeconfig kubeconfig --proxy-mode iptables --cluster-cidr 10.244.0.0/16 \
 		--conntrack-max-per-core 0 --conntrack-tcp-timeout-established 0 --conntrack-tcp-timeout-close-wait 0
 }
