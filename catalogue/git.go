@@ -14,6 +14,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
 )
@@ -172,7 +173,7 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 			newer = append(newer, v)
 		}
 	}
-	slices.SortFunc(newer, packages.Version.Compare)
+	sorting.SortFunc(newer, packages.Version.Compare)
 	for _, v := range slices.Backward(newer) {
 		_, err := fetchGit(ctx, ref.At(v), dir)
 		if _, is := errors.AsType[otherVersion](err); !is {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing/fstest"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
@@ -187,6 +188,6 @@ func ServiceFacets(g *model.Graph, c *model.Component) []*model.Facet {
 		return nil
 	}
 	list := slices.DeleteFunc(g.FacetsOf(c), func(f *model.Facet) bool { return len(f.Exports) == 0 })
-	slices.SortStableFunc(list, func(a, b *model.Facet) int { return len(g.SuperFacets(a)) - len(g.SuperFacets(b)) })
+	sorting.SortStableFunc(list, func(a, b *model.Facet) int { return len(g.SuperFacets(a)) - len(g.SuperFacets(b)) })
 	return list
 }

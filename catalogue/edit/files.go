@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing/fstest"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -82,7 +83,7 @@ func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
 			list = append(list, e)
 		}
 	}
-	slices.SortFunc(list, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	sorting.SortFunc(list, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	return list, nil
 }
 

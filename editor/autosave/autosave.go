@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -195,7 +196,7 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 			problem = errors.Join(problem, s.Forget(d))
 		}
 	}
-	slices.SortFunc(lost, func(a, b Draft) int { return b.When.Compare(a.When) })
+	sorting.SortFunc(lost, func(a, b Draft) int { return b.When.Compare(a.When) })
 	return lost, problem
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // relative returns a path as written in the Compose file, because the library makes paths absolute.
@@ -269,7 +271,7 @@ func (s *service) use(e entry) {
 	}
 	if !slices.ContainsFunc(*list, func(x entry) bool { return x.name == e.name }) {
 		*list = append(*list, e)
-		slices.SortFunc(*list, func(a, b entry) int { return strings.Compare(a.name, b.name) })
+		sorting.SortFunc(*list, func(a, b entry) int { return strings.Compare(a.name, b.name) })
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // treatment defines how a key of a Compose file is converted.
@@ -295,7 +297,7 @@ func structures(v reflect.Value) (found []reflect.Value) {
 		}
 	case reflect.Map:
 		keys := v.MapKeys()
-		slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
+		sorting.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
 		for _, key := range keys {
 			found = append(found, structures(v.MapIndex(key))...)
 		}

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // readPorts finds the ports of each service: published ones, exposed ones, and those that other services use.
@@ -102,7 +104,9 @@ func (c *conversion) readDependencies() {
 		if len(s.variables) > 0 {
 			c.note(s.Name, Kept, "environment", "%d variables are in environment.sh", len(s.variables))
 		}
-		slices.SortFunc(s.imports, func(a, b dependency) int { return strings.Compare(a.on.component, b.on.component) })
+		sorting.SortFunc(s.imports, func(a, b dependency) int {
+			return strings.Compare(a.on.component, b.on.component)
+		})
 	}
 }
 

@@ -35,7 +35,7 @@ const (
 	clouds = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model model/diag model/source "
 	system = `
 		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
-		internal/procmark internal/shellword internal/wal `
+		internal/procmark internal/shellword internal/sorting internal/wal `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
@@ -174,6 +174,7 @@ var mayReach = []importRule{
 	{"internal/secretenv", leaf, ""},
 	{"internal/seed", leaf, ""},
 	{"internal/shellword", leaf, ""},
+	{"internal/sorting", leaf, ""},
 	{"internal/sshurl", leaf, ""},
 	{"internal/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
 		model/source model/diag internal/i18n`},

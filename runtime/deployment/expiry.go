@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -47,7 +48,7 @@ func (f Record) expiries() []time.Time {
 			all = append(all, at)
 		}
 	}
-	slices.SortFunc(all, time.Time.Compare)
+	sorting.SortFunc(all, time.Time.Compare)
 	return slices.Compact(all)
 }
 

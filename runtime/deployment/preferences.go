@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/mail"
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/internal/webhook"
@@ -39,7 +39,7 @@ func preferenceUses(dir string) (list []trust.Use) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: preferences.File})
 		}
 	}
-	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
+	sorting.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
 	return list
 }
 

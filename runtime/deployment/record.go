@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/filelock"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -223,7 +224,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 			list = append(list, f.each()...)
 		}
 	}
-	slices.SortFunc(list, func(x, y Record) int {
+	sorting.SortFunc(list, func(x, y Record) int {
 		return cmp.Or(strings.Compare(x.Name, y.Name), strings.Compare(x.Source, y.Source))
 	})
 	return list, damaged, nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -152,7 +153,7 @@ func Uses(app *model.Application, targets []template.Target, find UseFinder) []t
 		}
 		list = append(list, find(properties, where)...)
 	}
-	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
+	sorting.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
 	return slices.Compact(list)
 }
 

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -216,7 +217,7 @@ func (s *Store) List() []api.Token {
 			list[at].Sessions++
 		}
 	}
-	slices.SortStableFunc(list, func(a, b api.Token) int { return cmp.Compare(a.Name, b.Name) })
+	sorting.SortStableFunc(list, func(a, b api.Token) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 

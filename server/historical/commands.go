@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -143,7 +144,7 @@ func listRuns(c *call) error {
 		return err
 	}
 	criterion := c.query.Get("sortingCriteria")
-	slices.SortStableFunc(list, func(x, y runForm) int {
+	sorting.SortStableFunc(list, func(x, y runForm) int {
 		switch criterion {
 		case "application":
 			return cmp.Compare(x.Application, y.Application)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/cron"
 	"github.com/roboconf/workbench/model/job"
@@ -44,7 +45,7 @@ func (h *handler) jobs() (list []jobForm) {
 			}
 		}
 	}
-	slices.SortStableFunc(list, func(x, y jobForm) int { return cmp.Compare(x.Name, y.Name) })
+	sorting.SortStableFunc(list, func(x, y jobForm) int { return cmp.Compare(x.Name, y.Name) })
 	return list
 }
 

@@ -7,6 +7,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -95,7 +96,7 @@ func (h history) outages() (list []api.Outage) {
 			list = append(list, api.Outage{Path: st.Path, Lasts: api.Span(lasts)})
 		}
 	}
-	slices.SortStableFunc(list, func(a, b api.Outage) int { return cmp.Compare(b.Lasts, a.Lasts) })
+	sorting.SortStableFunc(list, func(a, b api.Outage) int { return cmp.Compare(b.Lasts, a.Lasts) })
 	return list
 }
 

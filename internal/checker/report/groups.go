@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -34,7 +35,7 @@ func findings(all []checker.Result, byCode bool) (list []finding) {
 		}
 	}
 	if byCode {
-		slices.SortStableFunc(list, func(a, b finding) int { return diag.CompareCodes(a.Code, b.Code) })
+		sorting.SortStableFunc(list, func(a, b finding) int { return diag.CompareCodes(a.Code, b.Code) })
 	}
 	return list
 }
@@ -72,7 +73,7 @@ func foldAlike(list []finding) (shown []finding, folded []*fold) {
 		byCode[f.Code].count++
 		byCode[f.Code].files[f.where()] = true
 	}
-	slices.SortFunc(folded, func(a, b *fold) int { return diag.CompareCodes(a.code, b.code) })
+	sorting.SortFunc(folded, func(a, b *fold) int { return diag.CompareCodes(a.code, b.code) })
 	return shown, folded
 }
 
@@ -126,7 +127,7 @@ func tallies(list []finding) (out []tally) {
 			out[i].fixable++
 		}
 	}
-	slices.SortFunc(out, func(a, b tally) int {
+	sorting.SortFunc(out, func(a, b tally) int {
 		return cmp.Or(cmp.Compare(a.level, b.level), diag.CompareCodes(a.code, b.code))
 	})
 	return out

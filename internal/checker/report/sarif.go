@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -75,7 +76,7 @@ func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
 			codes = append(codes, p.Code)
 		}
 	}
-	slices.SortFunc(codes, diag.CompareCodes)
+	sorting.SortFunc(codes, diag.CompareCodes)
 	rules := []sarifRule{}
 	for _, code := range slices.Compact(codes) {
 		w.index[code] = len(rules)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -109,7 +110,7 @@ func (s *Injector) EndAll(ctx context.Context) error {
 func (s *Injector) subjects() []subject {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.SortedFunc(maps.Keys(s.active), func(x, y subject) int {
+	return sorting.SortedFunc(maps.Keys(s.active), func(x, y subject) int {
 		return cmp.Or(strings.Compare(x.app, y.app), strings.Compare(x.path+" "+x.what, y.path+" "+y.what))
 	})
 }

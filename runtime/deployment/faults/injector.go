@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
@@ -346,6 +347,8 @@ func (s *Injector) List(app string) []api.Fault {
 			list = append(list, a)
 		}
 	}
-	slices.SortFunc(list, func(x, y api.Fault) int { return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Fault, y.Fault)) })
+	sorting.SortFunc(list, func(x, y api.Fault) int {
+		return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Fault, y.Fault))
+	})
 	return list
 }

@@ -10,9 +10,9 @@ import (
 	"io"
 	"io/fs"
 	"path"
-	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/measure"
@@ -88,14 +88,14 @@ func Recipes(fsys fs.FS, loaded *load.Result) ([]Recipe, error) {
 			return nil, fmt.Errorf("read the probes of %s: %w", c.Name, err)
 		}
 		if files = append(files, probes...); len(files) > 0 {
-			slices.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
+			sorting.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
 			if err := withinLimits(files); err != nil {
 				return nil, fmt.Errorf("read the recipe of %s: %w", c.Name, err)
 			}
 			list = append(list, recipeOf(c.Name, files))
 		}
 	}
-	slices.SortFunc(list, func(x, y Recipe) int { return strings.Compare(x.Component, y.Component) })
+	sorting.SortFunc(list, func(x, y Recipe) int { return strings.Compare(x.Component, y.Component) })
 	return list, nil
 }
 

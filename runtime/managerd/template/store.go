@@ -17,6 +17,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -171,7 +172,7 @@ func (s *Store) All() []*Template {
 	for _, t := range s.all {
 		list = append(list, t)
 	}
-	slices.SortFunc(list, func(x, y *Template) int {
+	sorting.SortFunc(list, func(x, y *Template) int {
 		if c := strings.Compare(x.Name, y.Name); c != 0 {
 			return c
 		}

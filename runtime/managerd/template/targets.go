@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
@@ -67,7 +68,7 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 			list = append(list, t)
 		}
 	}
-	slices.SortFunc(list, func(x, y Target) int { return strings.Compare(x.File, y.File) })
+	sorting.SortFunc(list, func(x, y Target) int { return strings.Compare(x.File, y.File) })
 	return list, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/subnets"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -252,7 +253,7 @@ func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]s
 		return s.nameServers, nil
 	}
 	all, err := p.subnets(ctx)
-	slices.SortFunc(all, func(a, b subnets.Subnet) int {
+	sorting.SortFunc(all, func(a, b subnets.Subnet) int {
 		return cmp.Or(order(a.NetworkID != pool, b.NetworkID != pool), strings.Compare(a.ID, b.ID))
 	})
 	for _, subnet := range all {

@@ -15,6 +15,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/keypairs"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 
+	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -106,7 +107,7 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 			ours = append(ours, *s)
 		}
 	}
-	slices.SortFunc(ours, func(a, b servers.Server) int {
+	sorting.SortFunc(ours, func(a, b servers.Server) int {
 		return cmp.Or(
 			order(isEnding(a), isEnding(b)),
 			order(a.ID != spec.ID, b.ID != spec.ID), a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID),
