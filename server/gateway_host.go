@@ -50,7 +50,7 @@ func (g *Gateway) environment() (e environment.Environment, p platform.Platform,
 		return e, p, fmt.Errorf("push %s: %w", source, err)
 	}
 	if os.Getenv(api.ByVariable) == "" {
-		return e, p, nil
+		return e, p, deployment.CheckKubeconfigs(g.Options.Root, g.Reference, e.Target)
 	}
 	missing, err := deployment.TrustIn(g.Options.Root).Missing(g.trustedAs(), deployment.TargetUses(e.Target))
 	if err == nil && len(missing) > 0 {

@@ -124,6 +124,12 @@ func trustAt(cmd *cobra.Command, s streams, dir, name string, change func(*clien
 	if err != nil {
 		return err
 	}
+	if own := deployment.KubeconfigUses(e.Target); len(own) > 0 && (e.Manager.IsPod() || managerHost(dir, name) == "") {
+		err := askGateway(cmd.Context(), dir, name, change) // this host reads them
+		if err != nil || !e.Manager.IsPod() || len(own) == len(deployment.TargetUses(e.Target)) {
+			return err
+		}
+	}
 	if managerHost(dir, name) == "" && !platforms().ForTarget(e.Target).SharesHost { // there, authors need one
 		s.say("the manager of %s runs on this host: its targets need no permission", name)
 		return nil

@@ -3,17 +3,22 @@ package deployment
 import (
 	"maps"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
 // TrustIn returns the store of trusted folders, which is beside the deployments below a root, see Root.
@@ -33,7 +38,36 @@ func TargetUses(environment map[string]string) (list []trust.Use) {
 			}
 		}
 	}
+	return append(list, KubeconfigUses(environment)...)
+}
+
+// KubeconfigUses returns the kubeconfigs that the targets of an environment name. A manager in a pod reads none.
+func KubeconfigUses(environment map[string]string) (list []trust.Use) {
+	for element, properties := range target.Each(environment) {
+		if file := properties[targetkeys.Kubeconfig]; file != "" && os.Getenv(cluster.ServiceVariable) == "" {
+			list = append(list, trust.Use{
+				What: "run the programs of the kubeconfig " + file, Line: targetkeys.Kubeconfig + " = " + file,
+				Where: strings.TrimSuffix("target."+element, "."),
+			})
+		}
+	}
 	return list
+}
+
+// CheckKubeconfigs refuses an environment whose kubeconfigs the user has not allowed. Unlike references, they need that
+// on the user's own host too, because a mere look at the environment runs their programs.
+func CheckKubeconfigs(root, reference string, environment map[string]string) error {
+	uses := KubeconfigUses(environment)
+	if len(uses) == 0 {
+		return nil
+	}
+	dir, name := SplitReference(reference)
+	missing, err := TrustIn(root).Missing(In(trust.Folder(dir), name), uses)
+	if err == nil && len(missing) > 0 {
+		err = api.ErrUntrusted.Errorf("%w; to allow that, run roboconf trust add %s",
+			&trust.Needed{Folder: name, Uses: missing}, shellword.Join(dir, "--at", name))
+	}
+	return err
 }
 
 // withoutAddress returns the properties as the user saw them: before a machine exists, {{ ip }} is empty. Only IPv4 addresses are removed, because
