@@ -12,6 +12,9 @@ import (
 func (b *bench) in(environment string, properties map[string]string) target.Spec {
 	s := b.spec("/vm", 1)
 	s.Key.Domain += "-" + environment
+	if b.AtOnce > 0 { // volumes belong to the environment
+		environment = s.Key.Domain
+	}
 	s.Origin.Environment, s.Properties = environment, properties
 	return s
 }

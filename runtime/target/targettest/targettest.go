@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -29,6 +30,11 @@ type Fixture struct {
 	Left func(t *testing.T) []string
 	// Sources is the folder of the handler's Go files.
 	Sources string
+	// Shares is set if machines share something, such as a network, also without connect = ssh.
+	Shares bool
+	// AtOnce is how many parts run at one time, where each change takes seconds; 0 for one. Each fixture then has its
+	// own Domain, and Left names only what has a domain with that prefix.
+	AtOnce int
 	// Domain is that of the machines; "" for one of this process.
 	Domain string
 
@@ -110,6 +116,9 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 		}
 		return test
 	}
+	var parts sync.WaitGroup
+	defer parts.Wait()
+	slots := make(chan struct{}, f.AtOnce)
 	for _, part := range []struct {
 		name string
 		test func(*bench)
@@ -145,10 +154,13 @@ func Run(t *testing.T, fresh func(t *testing.T) Fixture) {
 			t.Logf("does not apply: %s", part.name)
 			continue
 		}
-		t.Run(part.name, func(t *testing.T) {
-			b := &bench{T: t, Fixture: fresh(t)}
-			part.test(b)
-		})
+		run := func() { t.Run(part.name, func(t *testing.T) { part.test(&bench{T: t, Fixture: fresh(t)}) }) }
+		if f.AtOnce == 0 {
+			run()
+		} else {
+			slots <- struct{}{}
+			parts.Go(func() { run(); <-slots })
+		}
 	}
 }
 
