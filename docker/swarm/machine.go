@@ -218,6 +218,13 @@ func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Mac
 	return false, pollPause, nil
 }
 
+// Evict implements target.Evicter: the swarm replaces the task.
+func (h *Handler) Evict(ctx context.Context, spec target.Spec) error {
+	return h.update(ctx, "evict the machine", spec, func(_ settings, to *swarm.ServiceSpec) {
+		to.TaskTemplate.ForceUpdate++
+	})
+}
+
 // update changes the service of a machine.
 func (h *Handler) update(
 	ctx context.Context, op string, spec target.Spec, change func(settings, *swarm.ServiceSpec),

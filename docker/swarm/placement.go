@@ -175,6 +175,8 @@ func (inv inventory) volumeNode(s settings) (found *node, err error) {
 			return nil, fmt.Errorf("the service %s uses its volume %s; destroy that deployment first, "+
 				"or see roboconf orphans", user, name)
 		case !recorded:
+		case checkFormat(record) != nil:
+			return nil, checkFormat(record)
 		case n == nil:
 			return nil, fmt.Errorf("its volume %s is on the node %s, which has left the swarm; "+
 				"after docker config rm %[1]s, it gets a new one", name, record.Spec.Labels[labelHostname])

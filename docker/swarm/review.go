@@ -40,6 +40,9 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 	defer cancel()
 	inv, err := machines[0].inventory(ctx)
 	if err == nil {
+		_, err = machines[0].leftovers(ctx) // for the rights, see Probe
+	}
+	if err == nil {
 		err = machines[0].reviewNetwork(ctx, inv, len(machines), &r)
 	}
 	if err == nil {

@@ -69,11 +69,18 @@ func (s session) records(ctx context.Context) (map[string]swarm.Config, error) {
 	found, err := s.api.ConfigList(ctx, client.ConfigListOptions{Filters: withLabel(labelFormat)})
 	all := map[string]swarm.Config{}
 	for _, c := range found.Items {
-		if _, ours := target.KeyOf(c.Spec.Labels); ours && c.Spec.Labels[labelFormat] == recordFormat {
+		if _, ours := target.KeyOf(c.Spec.Labels); ours && c.Spec.Labels[labelFormat] != "" {
 			all[c.Spec.Name] = c
 		}
 	}
 	return all, err
+}
+
+func checkFormat(record swarm.Config) error {
+	if format := record.Spec.Labels[labelFormat]; format != recordFormat {
+		return fmt.Errorf("the config %s has the format %s; use a later roboconf", record.Spec.Name, format)
+	}
+	return nil
 }
 
 // userOf returns the name of a service that mounts a volume; "" if there is none.
@@ -193,6 +200,9 @@ func volumeID(record swarm.Config) string {
 
 // removeVolume removes a volume from its node, then its record. A node that has left the swarm keeps the volume.
 func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
+	if err := checkFormat(record); err != nil {
+		return &target.Error{Class: target.Invalid, Err: err}
+	}
 	found, err := s.api.NodeInspect(ctx, record.Spec.Labels[labelNode], client.NodeInspectOptions{})
 	if ignoreMissing(err) != nil {
 		return err

@@ -66,7 +66,7 @@ func swarmRules(t *target) {
 		t.require(login, diag.Say("it is needed to log in to the registry"))
 	}
 	if key := "swarm.volume.option.device"; t.has(key) && !strings.Contains(t.text(key), "<volume>") {
-		t.refuse(key, diag.Say("it must contain %s, or all volumes are the same folder", strconv.Quote("<volume>")))
+		t.refuse(key, diag.Say("it must contain %s to keep volumes apart", strconv.Quote("<volume>")))
 	}
 }
 

@@ -471,6 +471,8 @@ var frenchPhrases = map[string]string{
 	"it needs %s, the pool of the addresses":                 "il faut aussi %s, le pool d'adresses",
 	"it is the name of two volumes: %s":                      "deux volumes ont le nom %s",
 	"it is the device of two volumes: %s":                    "deux volumes ont le périphérique %s",
+	"it is needed to log in to the registry":                 "cette clé est nécessaire pour s'authentifier auprès du registre",
+	"it must contain %s to keep volumes apart":               "ajoutez %s pour séparer les volumes",
 	"it must be a multiple of 4":                             "écrivez un multiple de 4",
 	"it must not be %s, which Azure reserves":                "%s est réservé par Azure",
 	"it must be a number of GB from 1 to 32767, not %s":      "écrivez un nombre de Go entre 1 et 32767, et non %s",
