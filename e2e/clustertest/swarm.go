@@ -48,6 +48,13 @@ func (s *Swarm) Drain(t testing.TB, n Node) {
 	s.setAvailability(t, n, "drain")
 }
 
+// Cordon is Drain, but the tasks that are there stay.
+func (s *Swarm) Cordon(t testing.TB, n Node) {
+	t.Helper()
+	t.Cleanup(func() { s.Undrain(t, n) })
+	s.setAvailability(t, n, "pause")
+}
+
 // Undrain undoes Drain.
 func (s *Swarm) Undrain(t testing.TB, n Node) {
 	t.Helper()

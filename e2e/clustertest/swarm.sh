@@ -29,5 +29,5 @@ start_node() {
 		-o PasswordAuthentication=no -o 'Subsystem sftp internal-sftp'
 	daemon "$name-docker" dockerd -H unix:///var/run/docker.sock -H "unix://$dir/$name.sock" \
 		--exec-opt native.cgroupdriver=cgroupfs --cgroup-parent "/$bed/$name" \
-		--insecure-registry "$gateway:5000" --registry-mirror "http://$gateway:5000"
+		--insecure-registry "$gateway/32" --registry-mirror "http://$gateway:5000"
 }

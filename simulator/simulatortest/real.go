@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -37,8 +38,8 @@ type move struct {
 var copied = regexp.MustCompile(`^/app[34]`)
 
 // recorded returns the recorded moves in the order of the manager. That the application itself appears is no move.
-func recorded(o *deploymenttest.Observer) (list []move) {
-	for _, e := range o.Since(0) {
+func recorded(events []feedtest.Event) (list []move) {
+	for _, e := range events {
 		switch {
 		case e.Path == "" || e.What == feed.Finished:
 		case e.What == feed.Created && !copied.MatchString(e.Path), e.What == feed.Changed && e.From == e.To:
@@ -61,7 +62,7 @@ func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 	t.Helper()
 	var made []move
 	o.Await(t, "the events of the present states", func(a managerd.App) bool {
-		made = recorded(o)
+		made = recorded(o.Since(0))
 		last := map[string]string{}
 		for _, m := range made {
 			last[m.Path] = m.To
@@ -69,6 +70,13 @@ func Moves(t testing.TB, o *deploymenttest.Observer) (moves []trace.Move) {
 		differs := func(now manager.Status) bool { return last[now.Path] != now.State.String() }
 		return !slices.ContainsFunc(a.Statuses, differs)
 	})
+	return byTime(made)
+}
+
+// MovesOf is Moves for the events of a manager in another process.
+func MovesOf(events []feedtest.Event) []trace.Move { return byTime(recorded(events)) }
+
+func byTime(made []move) (moves []trace.Move) {
 	slices.SortStableFunc(made, func(a, b move) int { return a.at.Compare(b.at) })
 	for _, m := range made {
 		moves = append(moves, m.Move)

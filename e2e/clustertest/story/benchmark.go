@@ -1,0 +1,41 @@
+//go:build linux
+
+package story
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+// Benchmark measures the time until the agents of 20 new machines are connected, and that of bare. That starts as many
+// containers of the same image without agents, and returns when they run. The manager runs already, and the nodes
+// have the image. It needs Bed, Env, Flags and Target of the cluster.
+func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remove func())) {
+	const machines = 20
+	u := c.user(b, Machines(b, "Crowd", machines, ""))
+	u.Run(b, "", "push", "--yes")
+	var with, without time.Duration
+	for b.Loop() {
+		u.Run(b, "", "do", "undeploy", "all")
+		u.Await(b, "the end of the machines", func(st api.Status) bool {
+			return !slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.State != lifecycle.NotDeployed })
+		})
+		began := time.Now()
+		remove := bare(b, machines)
+		without += time.Since(began)
+		remove()
+
+		began = time.Now()
+		u.Run(b, "", "do", "deploy", "all")
+		all := u.Await(b, "the agents", Started).Instances // the bed has the clock of this host
+		with += slices.MaxFunc(all, func(x, y api.Instance) int { return x.Since.Compare(y.Since) }).Since.Sub(began)
+	}
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(with.Seconds()/float64(b.N), "s/agents")
+	b.ReportMetric(without.Seconds()/float64(b.N), "s/bare")
+	b.ReportMetric(float64(with)/float64(without), "ratio")
+}

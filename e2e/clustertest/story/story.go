@@ -1,0 +1,235 @@
+//go:build linux
+
+// Package story tests through the real program what Kubernetes and Swarm have in common.
+package story
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e/clustertest"
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+)
+
+// Cluster is an engine on its bed.
+type Cluster struct {
+	Bed    *clustertest.Bed
+	Env    []string // with which the program finds the engine
+	Flags  []string // of env add; they publish the ports and choose clustertest.LampImage
+	Target string   // more lines for the target
+	// Machines can run on these two nodes only. The second one is drained and cut off, and does not get the manager.
+	Safe, Victim clustertest.Node
+
+	// Cordon keeps new containers off a node until t ends. Drain also moves those that are there.
+	Cordon, Drain func(t testing.TB, n clustertest.Node)
+	// AwaitLoss waits until the engine has noticed that a node is cut off.
+	AwaitLoss func(t testing.TB, n clustertest.Node)
+	// Replaces is set if the engine then replaces the containers of that node by itself.
+	Replaces bool
+	// KillManager kills the manager of a status.
+	KillManager func(t testing.TB, st api.Status)
+	// RestartsManager is set if the manager then returns without a push.
+	RestartsManager bool
+	// Left names what the engine has of a deployment: the volumes of its machines, and everything else.
+	Left func(t testing.TB, domain string) (volumes, others []string)
+}
+
+func (c Cluster) user(t testing.TB, dir string) *User {
+	u := NewUser(t, c.Bed, dir, c.Env...)
+	u.AddEnvironment(t, c.Flags...)
+	u.Edit(t, TargetFile, "", c.Target+"\n")
+	return u
+}
+
+type story struct {
+	Cluster
+	*User
+	page     string // its address
+	revision uint64 // before the first event of the first push
+	written  string // what the writer had written at the last look
+}
+
+const (
+	instancesFile = "instances/main.instances"
+	entry         = "written-before-the-faults"
+)
+
+// Run takes the sample lamp from env add to destroy. It ends with the first chapter that fails.
+func Run(t *testing.T, c Cluster) {
+	s := &story{Cluster: c, User: c.user(t, deploymenttest.Sample(t, "lamp"))}
+	for _, chapter := range []struct {
+		name string
+		test func(*testing.T)
+	}{
+		{"a push ends with the page", s.push},
+		{"the console has the states in the simulated order", s.console},
+		{"status, logs, shell", s.inspect},
+		{"a rollout under load", s.rollout},
+		{"a third Tomcat and a writer", func(t *testing.T) { s.addWriter(t); s.grow(t) }},
+		{"a node is cut off", s.cut},
+		{"the node returns", s.recovered},
+		{"scaling down and up", func(t *testing.T) { s.shrink(t); s.grow(t) }},
+		{"a node is drained", s.drain},
+		{"the node is used again", s.recovered},
+		{"the manager is killed", s.kill},
+		{"destroy leaves only the volume", s.destroy},
+	} {
+		if !t.Run(chapter.name, chapter.test) {
+			return
+		}
+	}
+}
+
+func (s *story) push(t *testing.T) {
+	s.Cordon(t, s.Victim)
+	type line struct {
+		Event    *feed.Event
+		Endpoint string
+	}
+	for _, l := range objects[line](s.Run(t, `"endpoint":"http`, "push", "--yes", "--format", "json")) {
+		if s.page = cmp.Or(l.Endpoint, s.page); l.Event != nil && (s.revision == 0 || l.Event.Rev <= s.revision) {
+			s.revision = l.Event.Rev - 1
+		}
+	}
+	s.serves(t, "This line comes from the database", "/app1", "/app2")
+	if _, err := s.request(t.Context(), http.MethodPost, s.page+"?words="+entry, ""); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// apply confirms the plan by its digest, which also holds for steps that stop something.
+func (s *story) apply(t *testing.T) {
+	t.Helper()
+	said := s.Run(t, "--apply ", "push", "--plan")
+	s.Run(t, "", "push", "--apply", regexp.MustCompile(`--apply (\w*)`).FindStringSubmatch(said)[1])
+}
+
+func (s *story) inspect(t *testing.T) {
+	s.Run(t, s.page, "status")
+	database := Instance(s.Await(t, "the status", Started), "/back").Address
+	s.Run(t, "reads guestbook at "+database+":3306", "logs", "/app1")
+	s.Run(t, database, "shell", "/back", "--", "cat", "/etc/hosts")
+	_, err := s.Try("shell", "/app1", "--", "sh", "-c", "exit 7")
+	if exit, is := errors.AsType[*exec.ExitError](err); !is || exit.ExitCode() != 7 {
+		t.Errorf("the shell ends with %v, want the code 7", err)
+	}
+	s.Run(t, "", "drift")
+	s.Run(t, "there are none", "orphans")
+}
+
+func (s *story) rollout(t *testing.T) {
+	stop := s.load(t)
+	defer stop()
+	s.Edit(t, "graph/GuestBook/files/guestbook/index.jsp", "<h1>Guest book", "<h1>Second edition")
+	s.apply(t)
+	s.serves(t, "Second edition", "/app1", "/app2")
+}
+
+// grow puts /app3 and other new machines on the victim.
+func (s *story) grow(t *testing.T) {
+	s.Cordon(t, s.Safe)
+	s.Edit(t, instancesFile, "count: 2;", "count: 3;")
+	s.apply(t)
+	s.serves(t, entry, "/app1", "/app2", "/app3")
+}
+
+func (s *story) shrink(t *testing.T) {
+	s.Edit(t, instancesFile, "count: 3;", "count: 2;")
+	s.apply(t)
+	if i := Instance(s.Await(t, "the status", Started), "/app3"); i.Path != "" {
+		t.Fatalf("/app3 is still %s", i.State)
+	}
+}
+
+func (s *story) cut(t *testing.T) {
+	s.checkWriter(t)
+	s.Run(t, "", "shell", "/store", "--", "touch", "/tmp/slow")
+	before := s.Await(t, "the status", Started)
+	s.Bed.Cut(t, s.Victim)
+	s.AwaitLoss(t, s.Victim)
+	if s.Replaces {
+		s.moved(t, before)
+	}
+	s.serves(t, entry, "/app1", "/app2")
+}
+
+func (s *story) drain(t *testing.T) {
+	before := s.Await(t, "the status", Started)
+	s.Drain(t, s.Victim)
+	s.moved(t, before)
+}
+
+// moved waits until /app3 serves from another address. It must be the same machine.
+func (s *story) moved(t *testing.T, before api.Status) {
+	t.Helper()
+	now := s.Await(t, "/app3 to start elsewhere", func(st api.Status) bool {
+		const book = "/app3/tomcat/guestbook"
+		return isStarted(Instance(st, book)) && Instance(st, book).Since.After(Instance(before, book).Since) &&
+			Instance(st, "/app3").Address != Instance(before, "/app3").Address
+	})
+	s.serves(t, entry, "/app3")
+	sameMachines(t, before, now)
+}
+
+func sameMachines(t *testing.T, before, now api.Status) {
+	t.Helper()
+	for _, i := range before.Instances {
+		if id := Instance(now, i.Path).MachineID; id != i.MachineID {
+			t.Errorf("%s was the machine %q, and is %q", i.Path, i.MachineID, id)
+		}
+	}
+}
+
+func (s *story) recovered(t *testing.T) {
+	s.checkWriter(t)
+	s.Await(t, "everything to start", Started)
+	s.serves(t, entry, "/app1", "/app2", "/app3")
+}
+
+func (s *story) kill(t *testing.T) {
+	before, writers := s.Await(t, "the status", Started), s.checkWriter(t)
+	stop := s.load(t)
+	defer stop()
+	s.KillManager(t, before)
+	s.serves(t, entry, "/app1", "/app2", "/app3")
+	if !s.RestartsManager {
+		s.Await(t, "the end of the manager", func(st api.Status) bool { return !st.Running })
+		s.Run(t, "", "push", "--yes")
+	}
+	sameMachines(t, before, s.Await(t, "the manager to hear all agents", Started))
+	if s.checkWriter(t) != writers {
+		t.Error("the writer was restarted")
+	}
+	s.Run(t, "there are none", "orphans")
+}
+
+func (s *story) destroy(t *testing.T) {
+	domain := s.Await(t, "the status", Started).Domain
+	left := func(want int) {
+		wait.Until(t, fmt.Sprintf("%d volumes and nothing else", want), func() error {
+			if volumes, others := s.Left(t, domain); len(volumes) != want || len(others) > 0 {
+				return fmt.Errorf("there are %q and %q", volumes, others)
+			}
+			return nil
+		})
+	}
+	s.Run(t, "volume", "destroy")
+	left(1)
+	s.Fails(t, "with data for the next machine", "orphans")
+
+	clitest.Write(t, filepath.Join(s.Dir, instancesFile), writerInstance)
+	s.Run(t, "of /store: the one of", "push", "--yes")
+	s.checkWriter(t)
+	s.Run(t, "", "destroy", "--volumes")
+	left(0)
+}

@@ -1,0 +1,170 @@
+//go:build linux
+
+package story
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/e2e/clustertest"
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Environment is the name of the environment of a User.
+const Environment = "prod"
+
+// commandLimit is how long a command may take. A push has several waits in a row.
+const commandLimit = 5 * wait.Limit
+
+// User runs the program in the folder of an application, in the outer network of a bed.
+type User struct {
+	Dir     string
+	bed     *clustertest.Bed
+	program string
+	env     []string
+}
+
+// NewUser returns a user with folders of its own and more environment variables.
+func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *User {
+	t.Helper()
+	own := t.TempDir()
+	env = append([]string{"XDG_STATE_HOME=" + own, "XDG_CONFIG_HOME=" + own, "PWD=" + dir}, env...)
+	t.Cleanup(func() { testenv.KeepLogs(t, own) })
+	return &User{Dir: dir, bed: bed, program: e2e.Program(t, "roboconf"), env: append(os.Environ(), env...)}
+}
+
+// AddEnvironment runs env add. What is deployed there at the end of the test is destroyed.
+func (u *User) AddEnvironment(t testing.TB, flags ...string) {
+	t.Helper()
+	u.Run(t, Environment+".properties", append([]string{"env", "add", Environment}, flags...)...)
+	t.Cleanup(func() {
+		if t.Failed() {
+			for _, command := range []string{"status", "logs"} {
+				said, _ := u.Try(command) // its text says what is wrong
+				t.Logf("roboconf %s:\n%s", command, said[max(0, len(said)-6000):])
+			}
+		}
+		_, _ = u.Try("destroy", "--volumes") // the test may have done it
+	})
+}
+
+// command returns a command. All but env are about the environment.
+func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
+	if args[0] != "env" {
+		args = slices.Insert(slices.Clone(args), 1, "--at", Environment)
+	}
+	cmd := u.bed.Command(ctx, u.program, args...)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = u.Dir, u.env, wait.Limit
+	return cmd
+}
+
+// Try runs a command, which may fail, and returns what it printed.
+func (u *User) Try(args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
+	defer cancel()
+	said, err := u.command(ctx, args...).CombinedOutput()
+	return string(said), err
+}
+
+// Run runs a command, which must succeed and print a text.
+func (u *User) Run(t testing.TB, want string, args ...string) string {
+	t.Helper()
+	said, err := u.Try(args...)
+	if err != nil || !strings.Contains(said, want) {
+		t.Fatalf("roboconf %s: %v, want %q:\n%s", strings.Join(args, " "), err, want, said)
+	}
+	return said
+}
+
+// Fails runs a command, which must fail and print a text.
+func (u *User) Fails(t testing.TB, want string, args ...string) string {
+	t.Helper()
+	said, err := u.Try(args...)
+	if err == nil || !strings.Contains(said, want) {
+		t.Fatalf("roboconf %s: %v, want a failure with %q:\n%s", strings.Join(args, " "), err, want, said)
+	}
+	return said
+}
+
+// Edit replaces a text in a file of the application. The empty text is at its beginning.
+func (u *User) Edit(t testing.TB, file, old, changed string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(u.Dir, file))
+	if err != nil || !strings.Contains(string(text), old) {
+		t.Fatalf("%s lacks %q: %v\n%s", file, old, err, text)
+	}
+	clitest.Write(t, filepath.Join(u.Dir, file), strings.Replace(string(text), old, changed, 1))
+}
+
+// TargetFile is the target of the environment.
+const TargetFile = ".roboconf/targets/" + Environment + ".properties"
+
+// pollPause keeps the commands that wait from slowing down what they wait for.
+const pollPause = 500 * time.Millisecond
+
+// Await returns the first status for which a condition holds.
+func (u *User) Await(t testing.TB, what string, holds func(api.Status) bool) api.Status {
+	t.Helper()
+	for deadline := time.Now().Add(commandLimit); ; {
+		said, _ := u.Try("status", "--format", "json") // it fails unless everything is started
+		if all := objects[api.Status](said); len(all) == 1 && holds(all[0]) {
+			return all[0]
+		}
+		if target.Pause(t.Context(), pollPause) != nil || time.Now().After(deadline) {
+			t.Fatalf("waiting for %s:\n%s", what, said)
+		}
+	}
+}
+
+// objects returns the lines of an output that are JSON.
+func objects[T any](output string) (list []T) {
+	for line := range strings.Lines(output) {
+		if one := new(T); json.Unmarshal([]byte(line), one) == nil {
+			list = append(list, *one)
+		}
+	}
+	return list
+}
+
+// Started reports whether a manager runs and knows that all instances are started.
+func Started(st api.Status) bool {
+	return st.Running && len(st.Instances) > 0 &&
+		!slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return !isStarted(i) })
+}
+
+func isStarted(i api.Instance) bool { return i.State == lifecycle.DeployedStarted && !i.Unknown }
+
+// Instance returns the zero value for an unknown path.
+func Instance(st api.Status, path string) api.Instance {
+	if at := slices.IndexFunc(st.Instances, func(i api.Instance) bool { return i.Path == path }); at >= 0 {
+		return st.Instances[at]
+	}
+	return api.Instance{}
+}
+
+// Machines returns the folder of an application that has only machines, /vm1 and so on, with some lines for each.
+func Machines(t testing.TB, name string, count int, lines string) string {
+	instances := ""
+	for n := range count {
+		instances += fmt.Sprintf("instance of VM {\n\tname: vm%d;\n%s}\n", n+1, lines)
+	}
+	return clitest.Folder(t, map[string]string{
+		"descriptor/application.properties": "name = " + name + "\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+			"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+		"graph/main.graph": "VM {\n\tinstaller: target;\n}\n", instancesFile: instances,
+	})
+}

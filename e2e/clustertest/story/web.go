@@ -1,0 +1,157 @@
+//go:build linux
+
+package story
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/simulator/simulatortest"
+)
+
+// send uses a new connection, because net/http repeats a request that fails on a reused one.
+func (s *story) send(ctx context.Context, method, address, body, token string) (io.ReadCloser, error) {
+	q, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	if token != "" {
+		q.Header.Set("Authorization", "Bearer "+token)
+	}
+	transport := &http.Transport{DialContext: s.Bed.DialContext, DisableKeepAlives: true}
+	answer, err := (&http.Client{Transport: transport, Timeout: wait.Limit}).Do(q)
+	if err != nil {
+		return nil, err
+	}
+	if answer.StatusCode != http.StatusOK {
+		return nil, errors.Join(fmt.Errorf("%s %s: %s", method, address, answer.Status), answer.Body.Close())
+	}
+	return answer.Body, nil
+}
+
+func (s *story) request(ctx context.Context, method, address, body string) (string, error) {
+	answer, err := s.send(ctx, method, address, body, "")
+	if err != nil {
+		return "", err
+	}
+	defer answer.Close()
+	text, err := io.ReadAll(answer)
+	return string(text), err
+}
+
+// read returns an error unless the page has some texts.
+func (s *story) read(ctx context.Context, texts ...string) error {
+	page, err := s.request(ctx, http.MethodGet, s.page, "")
+	for _, text := range texts {
+		if err == nil && !strings.Contains(page, text) {
+			err = fmt.Errorf("the page lacks %q:\n%s", text, page)
+		}
+	}
+	return err
+}
+
+// serves waits until each machine has served a page with a text.
+func (s *story) serves(t *testing.T, text string, machines ...string) {
+	t.Helper()
+	for _, m := range machines {
+		wait.Until(t, "a page of "+m, func() error { return s.read(t.Context(), text, "Served by "+m+"/") })
+	}
+}
+
+// load reads the page with several clients until stop is called. No request may fail.
+func (s *story) load(t *testing.T) (stop func()) {
+	const clients, pause = 4, 20 * time.Millisecond
+	ctx, cancel := context.WithCancel(t.Context())
+	var all sync.WaitGroup
+	var served atomic.Int64
+	for range clients {
+		all.Go(func() {
+			for more := true; more; more = target.Pause(ctx, pause) == nil {
+				if err := s.read(t.Context(), entry); err != nil {
+					t.Errorf("a request failed: %v", err)
+					return
+				}
+				served.Add(1)
+			}
+		})
+	}
+	return func() {
+		cancel()
+		all.Wait()
+		t.Logf("%d requests succeeded", served.Load())
+	}
+}
+
+// logIn uses the link of roboconf open as a browser does.
+func (s *story) logIn(t *testing.T) (address, token string) {
+	var lines clitest.Lines
+	open := s.command(t.Context(), "open", "--print")
+	open.Stdout, open.Stderr = &lines, &lines
+	open.Cancel = func() error { return open.Process.Signal(os.Interrupt) }
+	var running sync.WaitGroup
+	running.Go(func() { lines.End(errors.Join(errors.New("roboconf open has ended"), open.Run())) })
+	t.Cleanup(running.Wait)
+	lines.Containing(t, 0, "/#link=")
+	link := regexp.MustCompile(`(\S*)/#link=(\w*)`).FindStringSubmatch(strings.Join(lines.Since(0), "\n"))
+	if page, err := s.request(t.Context(), http.MethodGet, link[1], ""); err != nil || !strings.Contains(page, "<script") {
+		t.Fatalf("the page of the console is %q, %v", page, err)
+	}
+	var session api.Credential
+	said, err := s.request(t.Context(), http.MethodPost, link[1]+"/v1/session", `{"secret": "`+link[2]+`"}`)
+	if err := cmp.Or(err, json.Unmarshal([]byte(said), &session)); err != nil {
+		t.Fatal(err)
+	}
+	return link[1], session.Secret
+}
+
+func (s *story) console(t *testing.T) {
+	address, token := s.logIn(t)
+	follow := func(query string, done func(line string) bool) {
+		stream, err := s.send(t.Context(), http.MethodGet, address+"/v1/events?"+query, "", token)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer stream.Close()
+		for lines := bufio.NewReader(stream); ; {
+			if line, err := lines.ReadString('\n'); err != nil {
+				t.Fatalf("read the events with %s: %v", query, err)
+			} else if done(strings.TrimPrefix(line, "data: ")) {
+				return
+			}
+		}
+	}
+	var events []feedtest.Event
+	last := s.Await(t, "the status", Started).Revision
+	follow(fmt.Sprintf("each=true&since=%d", s.revision), func(line string) bool {
+		events = append(events, objects[feedtest.Event](line)...)
+		return len(events) > 0 && events[len(events)-1].Rev >= last
+	})
+	simulatortest.Simulate(t, "lamp", simulatortest.Start).Check(t, simulatortest.MovesOf(events))
+
+	placed, logged := false, false
+	follow("state=true&machines=true", func(line string) bool {
+		for _, u := range objects[api.Update](line) {
+			placed = placed || strings.Contains(u.Machines["/back"].Kind, " on "+s.Safe.Name)
+			logged = logged || len(u.Agent) > 0
+		}
+		return placed && logged
+	})
+}

@@ -1,0 +1,73 @@
+//go:build linux
+
+package story
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// writerScript appends its id and a counter to a file of the volume. With /tmp/slow it goes on after SIGTERM, as a
+// database does that flushes, so that a second writer would meet it.
+const writerScript = `#!/bin/bash
+read -r id </proc/sys/kernel/random/uuid
+end=0
+trap 'test -e /tmp/slow || exit 0; ((end)) || end=$((SECONDS + 15))' TERM
+for ((n = 1; end == 0 || SECONDS < end; n++)); do
+	echo "$id $n" >>/data/log
+	((n != 5)) || touch /tmp/has-written
+	sleep 0.1
+done
+`
+
+const writerInstance = `instance of VM {
+	name: store;
+	data.machine.volumes: data:/data;
+	data.machine.volume-size.data: 1;
+
+	instance of Writer {
+		name: writer;
+	}
+}
+`
+
+func (s *story) addWriter(t *testing.T) {
+	clitest.Write(t, filepath.Join(s.Dir, "graph/Writer/scripts/run.sh"), writerScript)
+	clitest.Write(t, filepath.Join(s.Dir, "graph/Writer/recipe.properties"), "timeout.stop = 30s\n")
+	s.Edit(t, "graph/tiers/database.graph", "", "Writer {\n\tinstaller: script;\n\tfacets: server;\n}\n")
+	s.Edit(t, instancesFile, "", writerInstance)
+}
+
+// checkWriter waits until the present container has written. The file must have all that it had, and no lines of two
+// writers may alternate. It returns the number of writers so far.
+func (s *story) checkWriter(t *testing.T) int {
+	t.Helper()
+	var text string
+	s.Await(t, "the writer to write", func(api.Status) bool {
+		said, err := s.Try("shell", "/store", "--", "sh", "-c", "test -e /tmp/has-written && cat /data/log")
+		text = said[:strings.LastIndexByte(said, '\n')+1]
+		return err == nil && text != s.written
+	})
+	if !strings.HasPrefix(text, s.written) {
+		t.Fatalf("data are lost: the volume had %.90q and has %.90q", s.written, text)
+	}
+	s.written = text
+	counts, last := map[string]int{}, ""
+	for line := range strings.Lines(text) {
+		id, _, _ := strings.Cut(line, " ")
+		if id != last && counts[id] > 0 {
+			t.Fatalf("two writers at once: %q follows a line of %s", line, last)
+		}
+		if counts[id]++; line != fmt.Sprintln(id, counts[id]) {
+			t.Fatalf("data are lost: %q is line %d of its writer", line, counts[id])
+		}
+		last = id
+	}
+	t.Logf("%d lines of %d writers, one after another", strings.Count(text, "\n"), len(counts))
+	return len(counts)
+}
