@@ -2,7 +2,9 @@ package fsmtest
 
 import (
 	"bytes"
+	"encoding/base64"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -224,4 +226,26 @@ func TestEngineRestartsSilentMachines(t *testing.T) {
 		want(t, b, allStarted)
 		wantAddress(t, b)
 	}
+}
+
+// The steps of format 8 after a lost journal request nothing, as at their time. The next loss is replayed.
+func TestEarlierLossIsNotReplayed(t *testing.T) {
+	text, err := os.ReadFile("testdata/format8-lost-journal.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := New(nil)
+	d := &disk{t: t, b: b}
+	for line := range strings.FieldsSeq(string(text)) {
+		data, _ := base64.StdEncoding.DecodeString(line) // a mistake shows when it is decoded
+		d.log, d.times = append(d.log, data), append(d.times, b.Now)
+	}
+	d.shot, d.log = d.log[0], d.log[1:]
+	d.rise()
+	if want(t, b, "ST N ST U ST U"); len(b.Manager.Pendings(App)) > 0 {
+		t.Fatalf("it now requests %v", b.Manager.Pendings(App))
+	}
+	wipe(b, vmTC)
+	b.Settle()
+	runs(t, b, 0, "initialize "+tc+", deploy "+tc)
 }
