@@ -52,7 +52,7 @@ func wantWhy(t *testing.T, b *Harness, path string, parts ...string) {
 	}
 }
 
-// TG-181: an operation ends as it would have, after whichever message the machine loses its disk.
+// An operation ends as it would have, after whichever message the machine loses its disk.
 func TestReplayAtEveryMoment(t *testing.T) {
 	all, server := manager.DeployAndStart{}, "/vm/server"
 	for name, ops := range map[string][]manager.Op{

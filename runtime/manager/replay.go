@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// A machine that comes back with an empty disk gets its instances again (TG-181). It keeps its key; only its exports
+// A machine that comes back with an empty disk gets its instances again. It keeps its key; only its exports
 // get a new generation.
 
 // replays is what the manager knows of the lost disks of a machine.
