@@ -451,3 +451,27 @@ func TestAddressAfterARestart(t *testing.T) {
 		}
 	})
 }
+
+// unplaced is a handler whose engine has no node for its machines. Any call but Observe and Describe panics.
+type unplaced struct{ target.Handler }
+
+func (unplaced) Describe() target.Description { return target.Description{Handler: fake.Name} }
+
+func (unplaced) Observe(context.Context, target.Spec) (target.Machine, error) {
+	return target.Machine{Phase: target.Creating, Activity: "waiting for a node", Reason: "n1 is not ready"}, nil
+}
+
+func TestAMachineOfAnEngineIsOnlyObserved(t *testing.T) {
+	within(t, fake.Script{}, func(ctx context.Context, b *bench, _ *fake.Infra) {
+		var err error
+		if b.targets, err = target.NewRegistry(unplaced{}); err != nil {
+			t.Fatal(err)
+		}
+		b.restarts = true
+		b.query(ctx, vm("/a", 1))
+		settle()
+		if told := b.told(); len(told) != 2 || !strings.Contains(told[1], "Error:waiting for a node: n1 is not ready") {
+			t.Errorf("the manager hears %q", told)
+		}
+	})
+}
