@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -26,6 +27,13 @@ func podOf(dir string, e environment.Environment) (*managerpod.Pod, error) {
 					"namespace; give all targets of %s the same", element, key, e.Name)
 			}
 		}
+	}
+	root, err := deployment.Root(os.Getenv)
+	if err == nil {
+		err = deployment.CheckKubeconfigs(root, deployment.In(dir, e.Name), e.Target)
+	}
+	if err != nil {
+		return nil, err
 	}
 	api, err := kubeapi.Connect(properties)
 	if err != nil {

@@ -61,6 +61,7 @@ var forScripts = map[string]string{
 var wiring = []string{
 	"Host.Find", "Host.Identify", "Host.List", "Host.Uses", "In", "Options.Host", "Record.Reference", "Root",
 	"SplitReference", "TrustIn", "ClusterDomain",
+	"CheckKubeconfigs", "KubeconfigUses", "TargetUses", // the command itself reads the kubeconfig to reach a pod
 	"ReadTemplate", // it only reads the files of a folder
 }
 

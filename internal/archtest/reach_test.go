@@ -35,7 +35,7 @@ const (
 	clouds = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model model/diag model/source "
 	system = `
 		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
-		internal/procmark internal/shellword internal/sorting internal/wal `
+		internal/procmark internal/shellword internal/wal `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
@@ -71,7 +71,7 @@ const (
 type importRule struct{ pkg, why, reach string }
 
 // mayReach has one rule per package, sorted by name. A path that ends with ... stands for all below it. The standard
-// library and model/scalar are in reach of all; the packages of system are in reach of all that may use files.
+// library, model/scalar and internal/sorting are in reach of all; those of system, of all that may use files.
 var mayReach = []importRule{
 	{"catalogue/...", "commands and the terminal share it, so it knows only files", language + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
@@ -85,7 +85,7 @@ var mayReach = []importRule{
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
-		github.com/creack/pty golang.org/x/net github.com/coder/websocket
+		github.com/creack/pty golang.org/x/net github.com/coder/websocket k8s.io/...
 		simulator/trace/recorded`},
 	{
 		"cmd/roboconf-agent", "the agent's program has no parser, no terminal and one external module",
@@ -379,6 +379,10 @@ var mayReach = []importRule{
 	{"runtime/target/embedded", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
 		golang.org/x/sys`},
+	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `
+		runtime/target/cluster runtime/target/kubernetes/... k8s.io/... github.com/coder/websocket go.yaml.in/yaml/v4`},
+	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + `
+		runtime/target/... internal/wait k8s.io/... github.com/coder/websocket`},
 	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
 		runtime/target internal/wait`},
@@ -393,7 +397,7 @@ var mayReach = []importRule{
 		editor/watch internal/javaprops internal/mail internal/webhook
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
-		runtime/deployment/updates github.com/coder/websocket
+		runtime/deployment/updates github.com/coder/websocket runtime/target/cluster
 		runtime/deployment/backup
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
