@@ -10,10 +10,13 @@ import (
 // Kubeconfig is the key that names a kubeconfig. Such a file can name programs, which then run on this host.
 const Kubeconfig = "kubernetes.kubeconfig"
 
+// ServiceType is the key that says who reaches published ports. It applies to existing machines too.
+const ServiceType = "kubernetes.service"
+
 var kubernetes = Handler{
 	Name: "kubernetes", Does: "Machines are pods of a Kubernetes cluster.", rules: kubernetesRules,
 	Keys: slices.Concat([]Key{
-		{Name: "kubernetes.context", Example: "production", Does: "The context of the kubeconfig. Without it, the current one."},
+		{Name: "kubernetes.context", Example: "prod", Does: "The context of the kubeconfig. Without it, the current one."},
 		{
 			Name: "kubernetes.server", Example: "https://cluster.example.org:6443",
 			Does: "The API server of the context. A context that leads to another one is refused.",
@@ -24,7 +27,7 @@ var kubernetes = Handler{
 			Does: "The kubeconfig, if it is not that of kubectl. It can run programs, so it needs `roboconf trust`.",
 		},
 		{
-			Name: "kubernetes.service", Default: "ClusterIP", Values: []string{"ClusterIP", "NodePort", "LoadBalancer"},
+			Name: ServiceType, Default: "ClusterIP", Values: []string{"ClusterIP", "NodePort", "LoadBalancer"},
 			Does: "Where published ports are open: inside the cluster, on every node, or at a load balancer.",
 		},
 		{
@@ -73,7 +76,8 @@ func kubernetesRules(t *target) {
 	if key := "kubernetes.namespace"; t.has(key) && !namespaceForm().MatchString(t.text(key)) {
 		t.parsed(key, notOfForm("[a-z0-9-]", "my-shop", t.text(key)))
 	}
-	for _, key := range []string{"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret"} {
+	objects := []string{"kubernetes.storage-class", "kubernetes.manager.storage-class", "kubernetes.pull-secret"}
+	for _, key := range objects {
 		if slices.ContainsFunc(Items(t.text(key)), func(name string) bool { return !objectForm().MatchString(name) }) {
 			t.parsed(key, notOfForm("[a-z0-9.-]", "my-name", t.text(key)))
 		}

@@ -3,11 +3,13 @@ package deployment
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/target"
@@ -20,7 +22,19 @@ func (f Record) needsRelabel(targets map[string]string) bool {
 	if targets != nil {
 		next.Target = targets
 	}
-	return next.connectsOut() || !slices.EqualFunc(f.expiries(), next.expiries(), time.Time.Equal)
+	return next.connectsOut() || !slices.EqualFunc(f.expiries(), next.expiries(), time.Time.Equal) ||
+		!maps.Equal(f.serviceTypes(), next.serviceTypes())
+}
+
+// serviceTypes returns how the targets in Kubernetes publish ports.
+func (f Record) serviceTypes() map[string]string {
+	all := map[string]string{}
+	for element, properties := range target.Each(f.Target) {
+		if kind := properties[targetkeys.ServiceType]; kind != "" {
+			all[element] = kind
+		}
+	}
+	return all
 }
 
 // connectsOut reports whether a target has connect = ssh.

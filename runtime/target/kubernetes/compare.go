@@ -125,7 +125,7 @@ func describePorts(s *kubeapi.Service) string {
 	return s.Spec.Type + " " + strings.Join(all, " ")
 }
 
-// Relabel implements target.Relabeler. The pod does not restart.
+// Relabel implements target.Relabeler. It also sets the type of the Service. The pod does not restart.
 func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 	return h.existing(ctx, "label the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		b, err := design(s)
@@ -142,7 +142,9 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 		for _, o := range b.dependents() {
 			found, err := c.Get(ctx, set.Name, o)
 			if found && o.Metadata().OwnedBy(set) {
-				err = c.Patch(ctx, o, change)
+				if err = c.Patch(ctx, o, change); err == nil {
+					err = b.publish(ctx, c, o)
+				}
 			}
 			if err != nil {
 				return err
@@ -150,4 +152,15 @@ func (h *Handler) Relabel(ctx context.Context, s target.Spec) error {
 		}
 		return c.Patch(ctx, set, change)
 	})
+}
+
+// publish gives a stored object the type that the target names, if it is a Service.
+func (b *blueprint) publish(ctx context.Context, c *kubeapi.Client, stored kubeapi.Object) error {
+	has, is := stored.(*kubeapi.Service)
+	if !is || has.Spec.Type == b.serviceType {
+		return nil
+	}
+	want := b.service()
+	want.OwnerReferences = has.OwnerReferences
+	return c.Apply(ctx, want)
 }

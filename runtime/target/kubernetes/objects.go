@@ -83,6 +83,11 @@ type options struct {
 }
 
 func readOptions(r *target.Reader) options {
+	for name, size := range r.Family(targetkeys.VolumeSize.Name) {
+		if _, err := targetkeys.ParseVolumeSize(size); err != nil {
+			r.Wrong(target.VolumeSizePrefix+name, err.Error())
+		}
+	}
 	nodes, _ := targetkeys.ParseNodeSelector(r.Text(ConstraintKey)) // cloud.Read has reported it
 	return options{
 		serviceType: r.OneOf(ServiceKey, clusterIP, nodePort, loadBalancer), storageClass: r.Text(StorageClassKey),

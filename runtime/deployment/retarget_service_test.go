@@ -1,0 +1,16 @@
+package deployment
+
+import (
+	"testing"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+)
+
+// Otherwise a port would stay public after the target has stopped saying so.
+func TestAnotherServiceTypeReachesExistingMachines(t *testing.T) {
+	var f Record
+	f.Target = map[string]string{"handler": "kubernetes", targetkeys.ServiceType: "NodePort"}
+	if same, other := f.needsRelabel(f.Target), f.needsRelabel(map[string]string{"handler": "kubernetes"}); same || !other {
+		t.Errorf("machines change with the same type: %t, with another: %t", same, other)
+	}
+}
