@@ -58,7 +58,7 @@ test-kills: e2e-setup ## the part of make soak that kills client, manager, agent
 
 test-kubernetes: build ## run the tests on a real Kubernetes of two nodes; needs root and Debian's packages; the first build takes 15 minutes
 	go run ./e2e/clustertest/bed build
-	ROBOCONF_REQUIRE=all go test -tags e2e,soak -count=1 -timeout 1h -p 1 -v $(TESTFLAGS) $(or $(PACKAGES),./e2e/kubernetes)
+	ROBOCONF_REQUIRE=all go test -tags e2e,soak -count=1 -timeout 1h -p 1 -v $(TESTFLAGS) $(or $(PACKAGES),./e2e/kubernetes) $(if $(RECORD),-record)
 
 test-openstack: ## hold the real services of OpenStack against the contract of targets; needs root, 2 GB of memory, Debian's packages
 	tools/openstack/run.sh go test -tags e2e,soak -count=1 -timeout 45m -run RealServices -v $(TESTFLAGS) ./e2e/openstack

@@ -45,9 +45,10 @@ func getPod(t *testing.T, properties map[string]string) error {
 
 func TestRefusedBeforeAnyRequest(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "missing")
-	login := fmt.Sprintf("exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: %q}", missing)
+	login := fmt.Sprintf("exec: {apiVersion: client.authentication.k8s.io/v1, interactiveMode: Never, command: %q}",
+		missing)
 	for _, c := range []struct{ cluster, user, key, value, words string }{
-		{cluster: anyCertificate, key: ServerKey, value: "https://other.invalid", words: "but the target is for https://other"},
+		{cluster: anyCertificate, key: ServerKey, value: "https://other.invalid", words: "is for https://other"},
 		{key: ContextKey, value: "c", words: "has no context c; it has a, b"},
 		{key: ContextKey, value: "b", words: `lacks the cluster "b"`},
 		{key: KubeconfigKey, value: missing, words: missing},
@@ -82,7 +83,8 @@ func TestRunningPhaseIsNotEnough(t *testing.T) {
 	for words, fields := range map[string]string{
 		"kubectl taint node n1 node.kubernetes.io/out-of-service": `"conditions": [{"type": "Ready", "status": "False"},
 			{"type": "ContainersReady", "status": "True"}]`,
-		"restarting after exit code 137: OOMKilled": `"containerStatuses": [{"state": {"waiting": {"reason": "CrashLoopBackOff"}},
+		"restarting after exit code 137: OOMKilled": `"containerStatuses": [{
+			"state": {"waiting": {"reason": "CrashLoopBackOff"}},
 			"lastState": {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}}]`,
 	} {
 		var p Pod
@@ -102,7 +104,8 @@ func TestQuantities(t *testing.T) {
 			t.Errorf("%q has %d thousandths, want %d", q, got, want)
 		}
 	}
-	if got := fmt.Sprintln(Bytes(0), Bytes(1536<<20), Bytes(1025), Milli(1500), Milli(2000)); got != "0 1536Mi 1025 1500m 2\n" {
+	got := fmt.Sprintln(Bytes(0), Bytes(1536<<20), Bytes(1025), Milli(1500), Milli(2000))
+	if got != "0 1536Mi 1025 1500m 2\n" {
 		t.Error(got)
 	}
 }

@@ -1,0 +1,109 @@
+package kubetest
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes"
+	"github.com/roboconf/workbench/runtime/target/targettest"
+)
+
+const (
+	withPort   = "machine.ports=8080:80"
+	withVolume = "machine.volumes=data:/data"
+)
+
+func nameOf(m target.Spec) string { return m.Key.Name(52) }
+
+// marked marks the requests of Destroy, which the contract runs at the same time as Create.
+type marked struct{ *kubernetes.Handler }
+
+func (m marked) Destroy(ctx context.Context, s target.Spec) error {
+	return m.Handler.Destroy(context.WithValue(ctx, callerKey{}, "destroy"), s)
+}
+
+func (suite Suite) contract(top *testing.T) {
+	targettest.Run(top, func(t *testing.T) targettest.Fixture {
+		if t == top { // it only looks at which parts apply
+			return (&site{}).fixture(suite.Dir)
+		}
+		t.Parallel()
+		return suite.open(t).fixture(suite.Dir)
+	})
+}
+
+func (s *site) fixture(sources string) targettest.Fixture {
+	return targettest.Fixture{
+		New:        func(*testing.T) target.Handler { return marked{s.handler()} },
+		Properties: s.properties(withPort), KeptVolume: s.properties(withVolume), Options: s.options(),
+		Sources: sources, Domain: "contract", Dying: s.dying, Failures: s.failures(),
+		Left: func(*testing.T) []string { return s.objects() },
+		UserData: func(_ *testing.T, m target.Machine) string {
+			text := s.shell(target.Spec{Key: m.Key, Properties: s.properties()}, "cat "+cluster.SettingsFile)
+			given, _, _ := strings.Cut(text, "\nagent.ends-with-machine")
+			return given
+		},
+		Blind: func(*testing.T) (map[string]string, func()) { return nil, s.disconnect() },
+		Stop: func(_ *testing.T, m target.Spec) {
+			s.change("PATCH", "/statefulsets/"+nameOf(m), `{"spec": {"replicas": 0}}`)
+			s.await("StatefulSet Secret", func() any { return s.objects() })
+		},
+		DropFilters: func(*testing.T) {
+			s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
+				return next(withParameter(r, "labelSelector", ""))
+			}
+		},
+	}
+}
+
+// withParameter changes a parameter, if the request has it.
+func withParameter(r *http.Request, name, value string) *http.Request {
+	if query := r.URL.Query(); query.Has(name) {
+		query.Set(name, value)
+		r = r.Clone(r.Context())
+		r.URL.RawQuery = query.Encode()
+	}
+	return r
+}
+
+func (s *site) disconnect() (undo func()) {
+	s.intercept = func(*http.Request, roundTrip) (*http.Response, error) { return nil, errors.New("no route to host") }
+	return func() { s.intercept = nil }
+}
+
+func writes(r *http.Request) bool { return r.Method != http.MethodGet }
+
+func (s *site) dying(t *testing.T, n int, op targettest.Op, m target.Spec) bool {
+	var onward roundTrip
+	mortal := &http.Client{Transport: roundTrip(func(r *http.Request) (*http.Response, error) { return onward(r) })}
+	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
+		onward = next
+		return mortal.Transport.RoundTrip(r)
+	}
+	defer func() { s.intercept = nil }()
+	return targettest.DoUntilRequest(t, s.handler(), mortal, writes, n, op, m)
+}
+
+func (s *site) failures() map[target.Class]func(*testing.T) (map[string]string, func()) {
+	as := func(who string, more ...string) func(*testing.T) (map[string]string, func()) {
+		return func(*testing.T) (map[string]string, func()) {
+			s.login(who)
+			return s.properties(more...), func() { s.login(user) }
+		}
+	}
+	return map[target.Class]func(*testing.T) (map[string]string, func()){
+		target.Credentials: as(expired),
+		target.NotFound:    as(admin, "kubernetes.namespace=missing"),
+		target.Invalid:     as(user, "engine.label.team="+strings.Repeat("a", 64)),
+		target.Unavailable: func(*testing.T) (map[string]string, func()) { return nil, s.disconnect() },
+		target.Quota: func(*testing.T) (map[string]string, func()) {
+			s.quota("none", "hard: {services: 0}")
+			return nil, func() { s.change("DELETE", "/resourcequotas/none", "") }
+		},
+	}
+}

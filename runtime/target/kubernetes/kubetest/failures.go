@@ -1,0 +1,182 @@
+package kubetest
+
+import (
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+const oneOfEach = "[StatefulSet Pod Secret Service PersistentVolumeClaim]"
+
+func expiredToken(s *site) {
+	s.login(expired)
+	h, m := s.handler(), s.spec("/vm", withPort, withVolume)
+	seen, err := target.Converge(s.Context(), h, m, target.Up, s.options())
+	s.equal(seen.Phase, "unknown")
+	s.equal(err, "look at the machine /vm: the token or certificate of the context bed has expired or is not valid; "+
+		"log in to the cluster again")
+	s.login(user) // the same handler goes on
+	_, err = target.Converge(s.Context(), h, m, target.Up, s.options())
+	s.must(err)
+	s.equal(s.objects(), oneOfEach)
+}
+
+func forbiddenVerb(s *site) {
+	h, m := s.handler(), s.spec("/vm", withPort, withVolume)
+	allow := func(rules []kubeapi.Rule, probe string) {
+		s.change("PATCH", "/roles/user", string(kubeapi.Manifest(&kubeapi.Role{Rules: rules})))
+		s.await(probe, func() any { return h.Probe(s.Context(), m.Properties) })
+	}
+	fewer := kubeapi.Rules()
+	fewer[0].Verbs, fewer[3].Verbs = []string{"get", "list", "patch", "delete"}, []string{"watch"}
+	const denied = "may not create statefulsets, get pods/exec, create pods/exec; roboconf env role ENV"
+	allow(fewer, denied)
+	s.says(s.review(m).Blockers, denied)
+	_, err := target.Converge(s.Context(), h, m, target.Up, s.options())
+	s.equal(err, "create the machine /vm: user may not create statefulsets in the namespace "+s.namespace+"; "+
+		kubeapi.RoleAdvice)
+	_, err = s.client().Exec(s.Context(), "pod", "machine", []string{"true"}, cluster.Terminal{})
+	s.says(err, "user may not get pods/exec")
+	allow(kubeapi.Rules(), "<nil>")
+	s.converge(m, target.Up)
+	s.equal(s.objects(), oneOfEach)
+}
+
+// lostAnswers loses the answer to every request that changes something.
+func lostAnswers(s *site) {
+	lost := 0
+	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
+		answer, err := next(r)
+		if writes(r) {
+			lost++
+			return nil, io.ErrUnexpectedEOF
+		}
+		return answer, err
+	}
+	m := s.spec("/vm", withPort, withVolume)
+	s.converge(m, target.Up)
+	s.equal(s.objects(), oneOfEach)
+	s.equal(lost, "4")
+	s.converge(m, target.Gone)
+	s.equal(s.objects(), "[PersistentVolumeClaim]")
+}
+
+// serverAway kills the API server in the middle of a creation, for a minute.
+func serverAway(s *site) {
+	var stopped time.Time
+	away := false
+	s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
+		if r.Method == http.MethodPatch && stopped.IsZero() {
+			if stopped, away = s.now, true; s.bed != nil {
+				s.bed.StopAPIServer(s)
+			}
+		} else if away && s.now.Sub(stopped) >= time.Minute {
+			if away = false; s.bed != nil {
+				s.bed.StartAPIServer(s)
+			}
+		}
+		return next(r)
+	}
+	o := s.options()
+	o.Limits = target.DefaultLimits()
+	o.Tell = func(p target.Progress) {
+		if away {
+			s.says(p.Why, "try again: ", "the API server https://", " does not answer: ")
+		}
+	}
+	_, err := target.Converge(s.Context(), s.handler(), s.spec("/vm", withPort, withVolume), target.Up, o)
+	s.must(err)
+	s.equal(stopped.IsZero() || away, "false")
+	s.equal(s.objects(), oneOfEach)
+}
+
+var revision = regexp.MustCompile(`"rv":\d+`)
+
+func pagedLists(s *site) {
+	for _, scope := range []string{"/a", "/b", "/c", "/d", "/e"} {
+		_, err := s.handler().Create(s.Context(), s.spec(scope, "engine.constraint=node=none"))
+		s.must(err)
+	}
+	if s.bed != nil {
+		s.bed.Compact(s)
+	}
+	for _, want := range []int{http.StatusOK, http.StatusGone} {
+		continued := 0
+		s.intercept = func(r *http.Request, next roundTrip) (*http.Response, error) {
+			token, _ := base64.RawURLEncoding.DecodeString(r.URL.Query().Get("continue"))
+			if want == http.StatusGone { // as if the list had begun long ago
+				token = revision.ReplaceAll(token, []byte(`"rv":1`))
+				r = withParameter(r, "continue", base64.RawURLEncoding.EncodeToString(token))
+			}
+			answer, err := next(withParameter(r, "limit", "2"))
+			if err == nil && len(token) > 0 && answer.StatusCode == want {
+				continued++
+			}
+			return answer, err
+		}
+		all, err := s.handler().List(s.Context(), s.properties(), "test")
+		s.must(err)
+		scopes := ""
+		for _, m := range all {
+			scopes += m.Key.Scope
+		}
+		if s.equal(scopes, "/a/b/c/d/e"); continued == 0 {
+			s.Errorf("no further page had the status %d", want)
+		}
+	}
+}
+
+// obstacles checks that a machine without a running pod is being created, and says why.
+func obstacles(s *site) {
+	s.quota("small", "hard: {pods: 3}")
+	for _, c := range []struct{ scope, property, words string }{
+		{"/a", "engine.memory=900g", "Insufficient memory"},
+		{"/b", "engine.constraint=disk=ssd", "waiting for a node: 0/2 nodes are available"},
+		{"/c", "engine.image=missing:1", "waiting for the image missing:1 on node"},
+		{"/d", withPort, "exceeded quota: small"},
+	} {
+		m := s.spec(c.scope, c.property)
+		_, err := s.handler().Create(s.Context(), m)
+		s.must(err)
+		s.await(c.words, func() any {
+			seen, err := s.handler().Observe(s.Context(), m)
+			s.must(err)
+			s.equal(seen.Phase, "creating")
+			return seen.Activity
+		})
+		_, err = s.handler().Shell(s.Context(), m, cluster.Terminal{}, nil)
+		s.says(err, "it does not run", c.words)
+	}
+	s.says(s.review(s.spec("/e", "engine.image=missing:1")).Notes, "cannot pull the image missing:1")
+}
+
+// lostNode checks that a pod on a silent node keeps its volume until an administrator acts.
+func lostNode(s *site) {
+	const shared = "kubernetes.storage-class=shared"
+	h, m := s.handler(), s.spec("/db", withVolume, shared, "engine.constraint=kubernetes.io/hostname=node2")
+	s.converge(m, target.Up)
+	giveUp := func() {}
+	if s.bed != nil {
+		giveUp = s.bed.LoseNode(s)
+	}
+	state := func() any {
+		seen, err := h.Observe(s.Context(), m)
+		return fmt.Sprint(seen.Phase, ", ", seen.Activity, err)
+	}
+	s.await("creating, waiting for the node node2, which does not answer", state)
+	s.must(h.Destroy(s.Context(), m))
+	s.await("deleting, waiting for the node node2", state)
+	next := s.spec("/db", withVolume, shared)
+	next.Key.Gen++
+	s.await("kubectl taint node node2", func() any { return fmt.Sprint(h.Create(s.Context(), next)) })
+	s.equal(s.objects(), "[Pod PersistentVolumeClaim]")
+	giveUp()
+	s.converge(next, target.Up)
+}

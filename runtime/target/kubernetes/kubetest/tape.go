@@ -1,0 +1,208 @@
+package kubetest
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha1"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// question is a request. Replay compares all of it.
+type question struct {
+	Who, Line    string
+	Caller, Type string `json:",omitempty"`
+	Sent         string `json:",omitempty"`
+}
+
+// exchange is one line of a recording.
+type exchange struct {
+	question
+	Error    string `json:",omitempty"`
+	Status   int    `json:",omitempty"`
+	Wait     string `json:",omitempty"`
+	Answer   string `json:",omitempty"`
+	Protocol string `json:",omitempty"` // of a WebSocket
+	Frames   []byte `json:",omitempty"` // that the server sent on it
+}
+
+// callerKey is the key in a context for a name that tells concurrent operations with equal requests apart.
+type callerKey struct{}
+
+// tape has the exchanges of one test, in the order of their answers.
+type tape struct {
+	t     *testing.T
+	mu    sync.Mutex
+	all   []*exchange
+	moved chan struct{} // closed when replay has taken the first one
+}
+
+func questionOf(r *http.Request, who string) question {
+	q := question{Who: who, Line: r.Method + " " + r.URL.RequestURI(), Type: r.Header.Get("Content-Type")}
+	q.Caller, _ = r.Context().Value(callerKey{}).(string)
+	if r.GetBody != nil {
+		body, _ := r.GetBody() // it is in memory
+		sent, _ := io.ReadAll(body)
+		q.Sent = compact(sent)
+	}
+	return q
+}
+
+// compact removes from JSON the values of Secrets, the boot script, and the bookkeeping of server-side apply.
+func compact(text []byte) string {
+	var value any
+	if json.Unmarshal(text, &value) != nil {
+		return string(text)
+	}
+	prune(value)
+	text, _ = json.Marshal(value) // it came from JSON
+	return string(text)
+}
+
+func prune(value any) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			prune(item)
+		}
+	case map[string]any:
+		delete(v, "managedFields")
+		if v["command"] != nil {
+			v["command"] = []string{"omitted"}
+		}
+		files, _ := v["data"].(map[string]any)
+		for name := range files {
+			files[name] = ""
+		}
+		for _, field := range v {
+			prune(field)
+		}
+	}
+}
+
+// socket is the body of an answer that switches protocols.
+type socket struct {
+	io.Reader
+	io.Writer
+	io.Closer
+}
+
+// Write records what the server sends on a WebSocket.
+func (e *exchange) Write(p []byte) (int, error) {
+	e.Frames = append(e.Frames, p...)
+	return len(p), nil
+}
+
+func (p *tape) record(q question, r *http.Request, next http.RoundTripper) (*http.Response, error) {
+	e := &exchange{question: q}
+	defer func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.all = append(p.all, e)
+	}()
+	answer, err := next.RoundTrip(r)
+	if err != nil {
+		e.Error = err.Error()
+		return nil, err
+	}
+	e.Status, e.Wait = answer.StatusCode, answer.Header.Get("Retry-After")
+	if e.Status == http.StatusSwitchingProtocols {
+		e.Protocol = answer.Header.Get("Sec-WebSocket-Protocol")
+		answer.Body = socket{io.TeeReader(answer.Body, e), answer.Body.(io.Writer), answer.Body}
+		return answer, nil
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	if err != nil {
+		e.Error = err.Error()
+		return nil, err
+	}
+	e.Answer, answer.Body = compact(text), io.NopCloser(bytes.NewReader(text))
+	return answer, nil
+}
+
+const recordAgain = "if that is intended, record again: see docs/testing.md"
+
+// replay answers a request when it is the next one of the recording. Until then, concurrent ones have their turn.
+func (p *tape) replay(q question, r *http.Request) (*http.Response, error) {
+	for {
+		p.mu.Lock()
+		rest, moved := p.all, p.moved
+		at := slices.IndexFunc(rest, func(e *exchange) bool { return e.question == q })
+		if at == 0 {
+			p.all, p.moved = rest[1:], make(chan struct{})
+			close(moved)
+		}
+		p.mu.Unlock()
+		if at == 0 {
+			return rest[0].response(r)
+		}
+		if at > 0 && !p.t.Failed() {
+			select {
+			case <-moved:
+				continue
+			case <-r.Context().Done():
+			}
+		}
+		if !p.t.Failed() {
+			next := append(slices.Clip(rest), &exchange{})[0]
+			p.t.Errorf("the request is\n%+v\nbut the recording has\n%+v\n%s", q, next.question, recordAgain)
+		}
+		return nil, errors.New("the request is not recorded")
+	}
+}
+
+func (e *exchange) response(r *http.Request) (*http.Response, error) {
+	if e.Error != "" {
+		return nil, errors.New(e.Error)
+	}
+	answer := &http.Response{
+		StatusCode: e.Status, Status: fmt.Sprint(e.Status, " ", http.StatusText(e.Status)),
+		Header: http.Header{"Retry-After": {e.Wait}}, Body: io.NopCloser(strings.NewReader(e.Answer)),
+	}
+	if e.Status == http.StatusSwitchingProtocols { // RFC 6455, 4.2.2
+		accept := sha1.Sum([]byte(r.Header.Get("Sec-WebSocket-Key") + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"))
+		answer.Header = http.Header{
+			"Connection": {"Upgrade"}, "Upgrade": {"websocket"}, "Sec-Websocket-Protocol": {e.Protocol},
+			"Sec-Websocket-Accept": {base64.StdEncoding.EncodeToString(accept[:])},
+		}
+		answer.Body = socket{bytes.NewReader(e.Frames), io.Discard, answer.Body}
+	}
+	return answer, nil
+}
+
+// save writes lines of JSON, compressed, in which a namespace has the name that replay uses.
+func (p *tape) save(file, namespace string) error {
+	var packed bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level is valid
+	for _, e := range p.all {
+		line, _ := json.Marshal(e) // it has only plain fields
+		fmt.Fprintln(w, strings.ReplaceAll(string(line), namespace, replayNamespace))
+	}
+	if err := w.Close(); err != nil {
+		return err
+	}
+	return os.WriteFile(file, packed.Bytes(), 0o644)
+}
+
+func (p *tape) load(file string) error {
+	packed, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	r, err := gzip.NewReader(bytes.NewReader(packed))
+	for lines := json.NewDecoder(r); err == nil && lines.More(); {
+		e := &exchange{}
+		p.all, err = append(p.all, e), lines.Decode(e)
+	}
+	return err
+}
