@@ -63,7 +63,14 @@ func (p *provider) Close() { p.engine.Close() }
 // Remove removes what the deployment made, except for its volumes.
 func (p *provider) Remove(ctx context.Context) (err error) {
 	for _, properties := range p.Targets() {
-		err = errors.Join(err, p.RemoveLeftovers(ctx, p.engine, properties))
+		known, failed := platform.ResolveSecrets(properties)
+		if failed == nil { // a push that was refused because the engine is away must not wait for it
+			_, failed = p.engine.Leftovers(ctx, known, p.Domain)
+		}
+		if failed == nil {
+			failed = p.RemoveLeftovers(ctx, p.engine, properties)
+		}
+		err = errors.Join(err, failed)
 	}
 	return err
 }
