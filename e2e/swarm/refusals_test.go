@@ -11,8 +11,10 @@ import (
 	"net/url"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/moby/moby/client"
 
@@ -20,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/e2e/clustertest/story"
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -85,6 +88,11 @@ func (b bed) away(t *testing.T) {
 	u.Run(t, "/vm2", "status")
 	toLose.Store(0)
 
+	u.Run(t, "", "fault", "evict", "/vm2")
+	u.Await(t, "another task", func(now api.Status) bool {
+		return story.Started(now) && story.Instance(now, "/vm2").Address != story.Instance(st, "/vm2").Address
+	})
+
 	id := story.Instance(st, "/vm1").MachineID
 	b.Docker(t, b.manager, "service", "update", "-d", "--label-rm", target.LabelToken, id)
 	u.Fails(t, "label "+target.LabelToken, "drift")
@@ -149,7 +157,7 @@ func (b bed) volumes(t *testing.T) {
 			t.Fatalf("create: %v, want %q", err, want)
 		}
 	}
-	converge(t, first, target.Up)
+	b.upAfterHolder(t, first, name)
 	if got := shell(t, first, "cat", "/data/file"); got != "shared" {
 		t.Errorf("the volume has %q", got)
 	}
@@ -163,6 +171,27 @@ func (b bed) volumes(t *testing.T) {
 		return err
 	})
 	refused("was removed from the node node1")
+}
+
+// upAfterHolder creates a machine while another container has the lock of its volume. It must boot only after that.
+func (b bed) upAfterHolder(t *testing.T, s target.Spec, volume string) {
+	holder := "holder-" + volume
+	b.Docker(t, b.manager, "run", "-d", "--name", holder, "--network", "none", "-v", volume+".lock:/lock",
+		cluster.StockImage, "flock", "/lock", "sh", "-c", "echo locked; sleep infinity")
+	release := sync.OnceFunc(func() { b.Docker(t, b.manager, "rm", "-f", holder) })
+	defer release()
+	wait.True(t, "the lock", func() bool { return strings.Contains(b.Docker(t, b.manager, "logs", holder), "locked") })
+	converge(t, s, target.Up)
+	var log clitest.Lines
+	h := newHandler(t)
+	go func() { log.End(h.FollowLog(t.Context(), s, time.Time{}, func(_ time.Time, l string) { log.Add(l) })) }()
+	log.Containing(t, 0, "waiting for the container that still uses the volume data")
+	if first := shell(t, s, "cat", "/proc/1/cmdline"); !strings.Contains(first, "flock") {
+		t.Fatalf("process 1 has gone on without the lock: %q", log.Since(0))
+	}
+	release()
+	log.Containing(t, 0, "the manager has no agent")
+	shell(t, s, "sh", "-c", "! flock -n /run/roboconf-locks/data true")
 }
 
 // An image behind a login is refused without it, and pulled with it.

@@ -114,6 +114,9 @@ var mayReach = []importRule{
 	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `
 		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
 		software.sslmate.com/... go.yaml.in/yaml/v4 catalogue/... editor/...`},
+	{"e2e/clustertest/story", "it is an end-to-end test, with the helpers of those", world + engine + `
+		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
+		software.sslmate.com/... go.yaml.in/yaml/v4 editor/... docs/reference server/... simulator/... tui/...`},
 	{"editor/assist/...", noScreen, language + `
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},

@@ -1,6 +1,6 @@
 //go:build linux
 
-// Package story tests through the real program what Kubernetes and Swarm have in common.
+// Package story tests through the real program what the engines of clusters have in common.
 package story
 
 import (
