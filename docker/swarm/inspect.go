@@ -125,7 +125,9 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Termina
 }
 
 // FollowLog implements cluster.Engine. The log of a service crosses nodes, and goes on with its next task.
-func (h *Handler) FollowLog(ctx context.Context, spec target.Spec, after time.Time, take func(time.Time, string)) error {
+func (h *Handler) FollowLog(
+	ctx context.Context, spec target.Spec, after time.Time, take func(time.Time, string),
+) error {
 	return h.call(ctx, "read the log of the machine", spec, func(limited context.Context, s session) error {
 		service, err := s.service(limited)
 		if err != nil {

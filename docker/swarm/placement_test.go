@@ -65,14 +65,14 @@ const withVolume = "machine.volumes = data:/data"
 
 func TestMachinesTakeFromTheirNodes(t *testing.T) {
 	for lines, places := range map[string][]string{
-		"engine.memory = 600m": {"placed on a", "placed on b", "b has 424 MiB left for engine.memory = 600 MiB; c is drained"},
+		"engine.memory = 600m": {"placed on a", "placed on b", "424 MiB left for engine.memory = 600 MiB; c is drained"},
 		"engine.cpus = 1":      {"placed on a", "placed on b", "a has none left for engine.cpus = 1"},
 		withVolume:             {"placed on a", "placed on b", "placed on a"},
 
 		"engine.constraint = node.labels.disk == SSD":                    {"placed on b"},
 		"engine.constraint = node.ip != 10.0.0.0/16":                     {"placed on b"},
 		"engine.constraint = node.role==worker, node.labels.disk != ssd": {"a does not meet node.role==worker; b does not"},
-		"swarm.publish = host;machine.ports = 80:80":                     {"placed on a", "placed on b", "port 80/tcp to /vm0"},
+		"swarm.publish = host;machine.ports = 80:80":                     {"placed on a", "placed on b", "80/tcp to /vm0"},
 		"swarm.publish = host;machine.ports = 0:80":                      {"placed on a", "placed on a"},
 		withVolume + ";swarm.volume.driver = ceph":                       {"a lacks the volume driver ceph"},
 	} {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/moby/moby/api/types/swarm"
 
+	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -20,7 +21,8 @@ func TestWrongPropertiesAreRefused(t *testing.T) {
 		"swarm.volume.option.device = :/srv/data":              "<volume>",
 		"engine.env.BIG = " + strings.Repeat("x", secretLimit): "a secret must have fewer",
 	} {
-		if _, err := read(specWith("/vm", line)); target.ClassOf(err) != target.Invalid || !strings.Contains(reason(err), want) {
+		_, err := read(specWith("/vm", line))
+		if target.ClassOf(err) != target.Invalid || !strings.Contains(reason(err), want) {
 			t.Errorf("%.50s: %v, want %q", line, err, want)
 		}
 	}
@@ -107,5 +109,17 @@ func TestTheManagerFollowsTheEngine(t *testing.T) {
 		if got := cmp.Or(c.chosen, p.Manager) + "|" + p.Settings[0].Value + "|" + p.ManagerAddress; got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
+	}
+}
+
+func TestTheEngineOfAnotherNode(t *testing.T) {
+	nodes := threeNodes()
+	with := machineWith(t, "/vm", "swarm.endpoint = ssh://ops@a:2222", "swarm.node.c = unix://"+t.TempDir()+"/none")
+	if got := with.endpointOf(nodes[1]); got != "ssh://ops@10.1.0.1:2222" {
+		t.Errorf("the engine of b is %s", got)
+	}
+	s := session{&connection{}, with, New(docker.HostDiscovery())}
+	if _, err := s.engineOf(t.Context(), nodes[2]); err == nil || !strings.Contains(reason(err), "set swarm.node.c = ") {
+		t.Errorf("the error does not say what to set: %v", err)
 	}
 }
