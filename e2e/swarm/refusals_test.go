@@ -143,7 +143,8 @@ func (b bed) volumes(t *testing.T) {
 	onNodes, onHost := b.SharedFolder(t)
 	const option = "swarm.volume.option."
 	keys := []string{
-		target.VolumesKey, "data:/data", option + "type", "none", option + "o", "bind", option + "device", onNodes + "/<volume>",
+		target.VolumesKey, "data:/data",
+		option + "type", "none", option + "o", "bind", option + "device", onNodes + "/<volume>",
 	}
 	first, second := b.machine(t, "first", keys...), b.machine(t, "second", keys...)
 	plan, err := newHandler(t).Volumes(t.Context(), first)

@@ -58,7 +58,7 @@ func TestSwarm(t *testing.T) {
 	parts.Wait()
 }
 
-// overSSH returns the variables of a user whose engine is the manager node, by SSH. That node reaches the others so too.
+// overSSH returns the variables of a user whose engine is the manager node, by SSH. That node gets the key too.
 func (b bed) overSSH(t testing.TB) []string {
 	ssh, err := exec.LookPath("ssh")
 	must(t, err)

@@ -3,6 +3,7 @@
 package story
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -16,13 +17,17 @@ import (
 // have the image. It needs Bed, Env, Flags and Target of the cluster.
 func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remove func())) {
 	const machines = 20
-	u := c.user(b, Machines(b, "Crowd", machines, ""))
+	u := c.user(b, Machines(b, "Crowd", 1+machines, "")) // /vm1 stays, because a manager without machines ends
 	u.Run(b, "", "push", "--yes")
 	var with, without time.Duration
 	for b.Loop() {
-		u.Run(b, "", "do", "undeploy", "all")
+		for n := range machines {
+			u.Run(b, "", "do", "undeploy", "all", fmt.Sprint("/vm", n+2))
+		}
 		u.Await(b, "the end of the machines", func(st api.Status) bool {
-			return !slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.State != lifecycle.NotDeployed })
+			return !slices.ContainsFunc(st.Instances, func(i api.Instance) bool {
+				return i.Path != "/vm1" && i.State != lifecycle.NotDeployed
+			})
 		})
 		began := time.Now()
 		remove := bare(b, machines)
