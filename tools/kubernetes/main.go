@@ -1,4 +1,4 @@
-// Command kubernetes is the control plane and the node of the test bed in one program. Its first argument selects a part.
+// Command kubernetes runs the part of Kubernetes that its first argument names, for the test bed.
 package main
 
 import (
