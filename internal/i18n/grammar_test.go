@@ -22,6 +22,7 @@ var neverOne = []string{
 	"step %d breaks %s at %s", "! step %d breaks %s at %s", "! if %s at step %d, step %d breaks %s at %s",
 	"release %d was aborted: %s", "in %d rounds: %s", "%d invariants hold",
 	"%d invariants hold, also with %d fault", "%d invariants hold, also with %d faults",
+	"it has lost its disk %d times: its instances are deployed again in %s", // the first replay does not wait
 	"%d groups of instances change, in too many possible orders; one of them may still work",
 }
 
