@@ -4,6 +4,7 @@ package targets_test
 
 import (
 	"bufio"
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -15,14 +16,17 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
-// Process 1 runs no program with another digest, restarts an agent that ends, and waits for it after SIGTERM.
+// Process 1 runs no program with another digest, restarts an agent that ends, and waits for it after SIGTERM. It ends
+// with an agent that was replaced.
 func TestFirstProcessOfAMachineInACluster(t *testing.T) {
 	const agent = `#!/bin/sh
 trap 'sleep 0.1; echo stopped; exit' TERM
+test -z "$REPLACED" || exit 3
 test -f "$0.ran" || { touch "$0.ran"; echo "$TEXT."; exit 1; }
 echo restarted
 while :; do sleep 0.1; done`
@@ -63,5 +67,12 @@ while :; do sleep 0.1; done`
 	}
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit)
+	defer cancel()
+	cmd = exec.CommandContext(ctx, w.Command[0], arguments...)
+	cmd.Env = append(cmd.Environ(), "REPLACED=1")
+	if err := cmd.Run(); cmd.ProcessState.ExitCode() != 3 {
+		t.Errorf("with a replaced agent it ends with %v", err)
 	}
 }

@@ -192,6 +192,9 @@ func (s *Running) consoleReader() func(context.Context, target.Spec) (string, er
 		return nil
 	}
 	return func(ctx context.Context, spec target.Spec) (string, error) {
+		if reader, is := s.provider.(target.ConsoleReader); is {
+			return reader.Console(ctx, spec)
+		}
 		if reader, is := target.As[target.ConsoleReader](s.provider.Handler(), spec.Properties); is {
 			return reader.Console(ctx, spec)
 		}

@@ -50,6 +50,7 @@ var _ interface {
 	platform.Observer
 	platform.Publisher
 	platform.Reviewer
+	target.ConsoleReader
 } = (*provider)(nil)
 
 func (p *provider) Prepare(context.Context) (platform.Network, error) {

@@ -43,10 +43,25 @@ func (e *spy) Facts(ctx context.Context, _ target.Spec) (cluster.Facts, error) {
 	return cluster.Facts{Kind: "task", Endpoints: []cluster.Endpoint{at}}, nil
 }
 
+func (e *spy) FollowLog(ctx context.Context, _ target.Spec, _ time.Time, take func(time.Time, string)) error {
+	take(time.Now(), "cannot fetch the agent")
+	<-ctx.Done()
+	return ctx.Err()
+}
+
 func open(own properties) (*provider, *spy) {
 	e := new(spy)
 	own["handler"] = "swarm"
 	return &provider{Deployment: platform.Deployment{Domain: "d", Target: own, Recipes: platform.Run}, engine: e}, e
+}
+
+func TestConsoleIsTheLogSoFar(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, _ := open(properties{})
+		if text, err := p.Console(t.Context(), target.Spec{}); text != "cannot fetch the agent\n" || err != nil {
+			t.Errorf("got %q, %v", text, err)
+		}
+	})
 }
 
 func TestWhatAModelMaySet(t *testing.T) {

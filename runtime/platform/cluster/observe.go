@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -105,6 +106,18 @@ func (p *provider) Endpoints(app string, st manager.Status) []string {
 	}
 	c.known[key] = last
 	return slices.Clone(last.list)
+}
+
+// Console implements target.ConsoleReader, with the log of the container.
+func (p *provider) Console(ctx context.Context, s target.Spec) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, factsTimeout) // the log has no end
+	defer cancel()
+	var text strings.Builder
+	err := p.engine.FollowLog(ctx, s, time.Time{}, func(_ time.Time, line string) { text.WriteString(line + "\n") })
+	if ctx.Err() != nil {
+		err = nil
+	}
+	return text.String(), err
 }
 
 // FollowLog implements platform.LogReader. The log ends with its container, so the next one is asked for.
