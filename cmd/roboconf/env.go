@@ -160,7 +160,7 @@ func envRemoveCommand(s streams) *cobra.Command {
 	return &cobra.Command{
 		Use: "remove NAME [DIR]", Short: "Delete the files of an environment", Args: cobra.RangeArgs(1, 2),
 		Long: "Deletes the file of an environment, and its targets unless another environment uses them. Prices and\n" +
-			"secrets are kept. It refuses while the application is deployed there, or has volumes in its cloud.",
+			"secrets are kept. It refuses while the application is deployed there, or has volumes in its cloud or cluster.",
 		Example: "  roboconf env remove staging", ValidArgsFunction: completeEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, args[1:])

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -131,7 +132,7 @@ func leftoversIn(ctx context.Context, dir, name string) ([]setup.Leftover, clean
 	if err != nil {
 		return nil, nil, err
 	}
-	if host := managerHost(dir, name); host != "" { // only that host knows which things are its own
+	if host := managerHost(dir, name); host != "" && !e.Manager.IsPod() { // only that host knows which things are its own
 		command := selectorOf(dir, name).command("orphans")
 		return nil, nil, fmt.Errorf("ask %s, the host of its manager: %s", host, command)
 	}
@@ -153,11 +154,19 @@ func askGateway(ctx context.Context, dir, environment string, requests func(*cli
 	return requests(c)
 }
 
-// orphansIn is leftoversIn for clouds and hosts.
+// orphansIn is leftoversIn for clouds, clusters and hosts.
 func orphansIn(ctx context.Context, dir string, e environment.Environment) (left []setup.Leftover, _ cleaner, _ error) {
 	q := api.CleanRequest{Kept: true}
+	ask := func(requests func(*client.Client) error) error {
+		d, disconnect, err := connect(deployment.In(dir, e.Name), remote.Options{Quiet: true, Glance: true}, nil)
+		if err != nil {
+			return err
+		}
+		defer disconnect()
+		return requests(d.Client)
+	}
 	var all []api.Orphan
-	err := askGateway(ctx, dir, e.Name, func(c *client.Client) (err error) {
+	err := ask(func(c *client.Client) (err error) {
 		all, err = client.List(ctx, c, api.GetOrphans, api.None{})
 		return err
 	})
@@ -169,9 +178,7 @@ func orphansIn(ctx context.Context, dir string, e environment.Environment) (left
 		q.Orphans = slices.DeleteFunc(all, func(o api.Orphan) bool {
 			return !slices.Contains(seen, setup.Leftover{ID: o.ID, Path: o.Path})
 		})
-		return askGateway(ctx, dir, e.Name, func(c *client.Client) error {
-			return client.Post(ctx, c, api.PostClean, q)
-		})
+		return ask(func(c *client.Client) error { return client.Post(ctx, c, api.PostClean, q) })
 	}, err
 }
 

@@ -29,6 +29,9 @@ var Cluster = []Key{
 	VolumeSize,
 }
 
+// IsCluster reports whether an engine places the machines of a handler.
+func (h Handler) IsCluster() bool { return h.Name == "kubernetes" || h.Name == "swarm" }
+
 // clusterRules checks the keys of Cluster.
 func clusterRules(t *target) {
 	if key := "engine.memory"; t.has(key) {

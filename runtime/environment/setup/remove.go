@@ -11,7 +11,9 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Files returns the file of an environment, then those of its targets that exist, then its rollout file if any.
@@ -79,7 +81,8 @@ func (a Application) checkUnused(ctx context.Context, name string) (notes []stri
 	case deployed:
 		return nil, &Mistake{Err: ErrDeployed, text: a.say("%s is deployed: destroy it first", name)}
 	}
-	if e, _ := environment.Open(a.Dir, name); cloudsOf(e.Target) == nil { // Deployed has opened it
+	e, _ := environment.Open(a.Dir, name) // Deployed has opened it
+	if h, _ := targetkeys.Find(target.For(e.Target, "", "")["handler"]); cloudsOf(e.Target) == nil && !h.IsCluster() {
 		return nil, nil
 	}
 	switch left, err := a.Leftovers(ctx, name); {
@@ -88,10 +91,10 @@ func (a Application) checkUnused(ctx context.Context, name string) (notes []stri
 		for _, l := range left {
 			ids = append(ids, l.ID)
 		}
-		text := a.say("%s still has %s in its cloud, which may cost: remove that first", name, strings.Join(ids, ", "))
+		text := a.say("%s still has %s, which may cost: remove that first", name, strings.Join(ids, ", "))
 		return nil, &Mistake{Err: ErrLeftovers, text: text}
 	case err != nil: // a target whose account is gone must be removable
-		return []string{a.say("It is not known whether something is left in its cloud: %s", err)}, nil
+		return []string{a.say("It is not known whether something is left there: %s", err)}, nil
 	}
 	return nil, nil
 }
