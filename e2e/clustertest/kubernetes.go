@@ -193,11 +193,17 @@ func (k *Kubernetes) Cut(t testing.TB, n Node) {
 	k.Bed.Cut(t, n)
 }
 
-// Drain cordons a node until Undrain or the end of the test, and evicts its pods. It does not wait for them to end.
-func (k *Kubernetes) Drain(t testing.TB, n Node) {
+// Cordon keeps new pods off a node until Undrain or the end of the test.
+func (k *Kubernetes) Cordon(t testing.TB, n Node) {
 	t.Helper()
 	t.Cleanup(func() { k.Undrain(t, n) })
 	k.Do(t, "PATCH", "/api/v1/nodes/"+n.Name, `{"spec": {"unschedulable": true}}`)
+}
+
+// Drain cordons a node and evicts its pods. It does not wait for them to end.
+func (k *Kubernetes) Drain(t testing.TB, n Node) {
+	t.Helper()
+	k.Cordon(t, n)
 	// A pod may vanish meanwhile, and a namespace that is being deleted refuses evictions.
 	wait.Until(t, "the eviction of the pods of "+n.Name, func() error {
 		pods, err := k.get(t.Context(), "/api/v1/pods?fieldSelector=spec.nodeName="+n.Name)

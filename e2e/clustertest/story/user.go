@@ -33,8 +33,9 @@ const commandLimit = 5 * wait.Limit
 // User runs the program in the folder of an application, in the outer network of a bed.
 type User struct {
 	Dir     string
+	Program string
+	Input   string // of every command
 	bed     *clustertest.Bed
-	program string
 	env     []string
 }
 
@@ -44,7 +45,7 @@ func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *Use
 	own := t.TempDir()
 	env = append([]string{"XDG_STATE_HOME=" + own, "XDG_CONFIG_HOME=" + own, "PWD=" + dir}, env...)
 	t.Cleanup(func() { testenv.KeepLogs(t, own) })
-	return &User{Dir: dir, bed: bed, program: e2e.Program(t, "roboconf"), env: append(os.Environ(), env...)}
+	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: append(os.Environ(), env...)}
 }
 
 // AddEnvironment runs env add. What is deployed there at the end of the test is destroyed.
@@ -62,13 +63,18 @@ func (u *User) AddEnvironment(t testing.TB, flags ...string) {
 	})
 }
 
-// command returns a command. All but env are about the environment.
+// command returns a command. All that take --at are about the environment.
 func (u *User) command(ctx context.Context, args ...string) *exec.Cmd {
-	if args[0] != "env" {
+	switch args[0] {
+	case "env", "image":
+	case "secret":
+		args = slices.Insert(slices.Clone(args), 2, "--at", Environment)
+	default:
 		args = slices.Insert(slices.Clone(args), 1, "--at", Environment)
 	}
-	cmd := u.bed.Command(ctx, u.program, args...)
+	cmd := u.bed.Command(ctx, u.Program, args...)
 	cmd.Dir, cmd.Env, cmd.WaitDelay = u.Dir, u.env, wait.Limit
+	cmd.Stdin = strings.NewReader(u.Input)
 	return cmd
 }
 
