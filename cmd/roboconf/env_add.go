@@ -34,6 +34,7 @@ func envAddCommand(s streams) *cobra.Command {
 			"An environment in a cloud is destroyed 8 hours after its first push, unless --expires says otherwise.",
 		Example: "  roboconf env add staging --on ec2\n" +
 			"  roboconf env add demo --on azure --region westeurope --expires 2d --allow 203.0.113.0/24\n" +
+			"  roboconf env add prod --on kubernetes --namespace shop --publish NodePort\n" +
 			"  roboconf env add office --on ssh --hosts web1,web2,admin@db",
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -22,9 +22,9 @@ func pushCommand(s streams) *cobra.Command {
 	to, yes := "", false
 	cmd := &cobra.Command{
 		Use:   "push [DIR] --to ENVIRONMENT",
-		Short: "Deploy to an environment: SSH hosts, a cloud, a container engine",
-		Long: "Runs the application on hosts that have SSH and Debian, on machines of Amazon EC2, Azure, OpenStack or vSphere, or in a\n" +
-			"container engine. Shows the plan, asks, brings an agent to each machine and starts everything there.\n" +
+		Short: "Deploy to an environment: SSH hosts, a cloud, a cluster, a container engine",
+		Long: "Runs the application on hosts that have SSH and Debian, on machines of Amazon EC2, Azure, OpenStack or vSphere, in\n" +
+			"Kubernetes, Swarm or a container engine. Shows the plan, asks, brings an agent to each machine and starts everything.\n" +
 			"The last line is the address of the application, if its model publishes a port.\n" +
 			"If it runs there already, only the differences are applied. The manager rolls them out by itself:\n" +
 			"Ctrl-C only ends this command, and another push of the same files follows or continues that rollout.\n" +
@@ -42,7 +42,7 @@ func pushCommand(s streams) *cobra.Command {
 			"The handlers of clouds are iaas-ec2, iaas-azure, iaas-openstack and iaas-vmware; see docs/clouds.\n" +
 			"\n" +
 			"The manager runs on this host, in the background; without it, the hosts go on. With the line manager = ssh://USER@HOST in the\n" +
-			"environment, it runs on that host: roboconf is copied there.\n" +
+			"environment, it runs on that host: roboconf is copied there. In Kubernetes it runs in a pod; see docs/kubernetes.md.\n" +
 			"For other commands, add --at ENVIRONMENT: roboconf status --at staging, shell --at staging /db,\n" +
 			"destroy --at staging.\n" +
 			"Exit code: 0 the rollout is done and everything is started; 1 it is not;\n" +
