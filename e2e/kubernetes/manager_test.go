@@ -109,8 +109,9 @@ func (s site) failedInstall(t *testing.T) {
 	u.Run(t, "", "destroy", "--volumes")
 	s.awaitLeft(t, 0, 0)
 	u.Fails(t, "waiting for the image", "push", "--yes")
-	u.Edit(t, story.TargetFile, wrong, "")
-	u.Run(t, "", "push", "--yes")
+	u.Fails(t, "kubernetes.manager.image", "status")
+	u.Edit(t, story.TargetFile, wrong, "kubernetes.manager.storage-class = "+clustertest.SharedClass+"\n")
+	u.Run(t, "stays in the storage class", "push", "--yes")
 }
 
 func (s site) keptSecrets(t *testing.T) {
@@ -130,13 +131,18 @@ func (s site) keptSecrets(t *testing.T) {
 func (s site) upgrade(t *testing.T) {
 	u, _ := s.user(t, s.AdminToken(), "")
 	u.Run(t, "", "push", "--yes")
-	before, machines, manager := u.Await(t, "the status", story.Started), s.pods(t, "machine"), s.pods(t, "manager")
+	before, machines := u.Await(t, "the status", story.Started), s.pods(t, "machine")
 	u.Program = newerProgram(t, u.Program)
 	u.Run(t, "copying roboconf", "push", "--yes")
 	if now := u.Await(t, "the status", story.Started); now.Pid == before.Pid {
 		t.Error("the former manager still runs")
 	}
-	u.Edit(t, story.TargetFile, "", "kubernetes.manager.memory = 600m\n")
+	const wrong = "engine.image = " + clustertest.Registry + "/none:1\n"
+	u.Edit(t, story.TargetFile, "", wrong)
+	u.Fails(t, "restoring the former pod", "push", "--yes")
+	u.Await(t, "the former manager", story.Started)
+	manager := s.pods(t, "manager")
+	u.Edit(t, story.TargetFile, wrong, "kubernetes.manager.memory = 600m\n")
 	u.Run(t, "", "push", "--yes")
 	if slices.Equal(manager, s.pods(t, "manager")) || !slices.Equal(machines, s.pods(t, "machine")) {
 		t.Error("the manager must have a new pod, and the machine its former one")
@@ -211,6 +217,7 @@ func (s site) registry(t *testing.T) {
 	must(t, exec.Command("docker", "image", "rm", said[len(said)-1]).Run())
 	u.Edit(t, story.TargetFile, outside, clustertest.Registry)
 	u.Run(t, "", "push", "--yes")
+	u.Run(t, "", "drift")
 	if pods := s.Do(t, "GET", s.path("/pods"), ""); !strings.Contains(string(pods), clustertest.Registry+"/team/") {
 		t.Errorf("no pod has the image: %s", pods)
 	}

@@ -34,7 +34,11 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 			return true, err
 		}
 	}
-	if _, removes := request.Parameters.(*api.RemovalRequest); removes && exists && r.Pod != nil {
+	_, removes := request.Parameters.(*api.RemovalRequest)
+	if removes && !exists {
+		r.Progress(r.Pod.String() + " does not exist; a deployment in another namespace or cluster is not found")
+	}
+	if removes && exists && r.Pod != nil {
 		// Only a gateway can ask for the confirmation of a protected environment, so the files stay.
 		if unused, err := r.Pod.Unused(ctx); err != nil {
 			return true, err

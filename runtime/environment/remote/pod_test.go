@@ -20,6 +20,7 @@ type pendingPod struct {
 	calls          []string
 }
 
+func (p *pendingPod) String() string                            { return "the pod" }
 func (p *pendingPod) Exists(context.Context) (bool, error)      { return p.exists, nil }
 func (p *pendingPod) Unused(context.Context) (bool, error)      { return p.unused, nil }
 func (p *pendingPod) Await(context.Context, func(string)) error { return errPending }
@@ -74,7 +75,7 @@ func TestWhichRequestsChangeThePod(t *testing.T) {
 			c.pod.calls = append(c.pod.calls, "stand-in")
 			return nil
 		}}
-		r := &Application{Options: Options{Pod: &c.pod}, standIn: standIn, lent: c.lent}
+		r := &Application{Options: Options{Pod: &c.pod, Progress: func(string) {}}, standIn: standIn, lent: c.lent}
 		err := r.send(t.Context(), c.request, nil)
 		if calls := strings.Join(c.pod.calls, "; "); calls != c.calls || !errors.Is(err, c.err) {
 			t.Errorf("%s: %q, %v; want %q, %v", name, calls, err, c.calls, c.err)

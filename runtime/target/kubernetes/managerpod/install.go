@@ -12,18 +12,58 @@ import (
 )
 
 // Install creates the objects of the manager or brings them in line with the options, and waits until its pod runs.
+// A manager that ran gets its former pod back if the new one does not start.
 func (p *Pod) Install(ctx context.Context, progress func(string)) error {
 	announce := sync.OnceFunc(func() { progress("installing the manager in " + p.String()) })
-	err := p.poll(ctx, p.limits().Unknown, progress, func(ctx context.Context) (string, bool, error) {
-		return "", false, p.apply(ctx, announce)
+	former, err := p.running(ctx)
+	if err != nil {
+		return err
+	}
+	err = p.poll(ctx, p.limits().Unknown, progress, func(ctx context.Context) (string, bool, error) {
+		return "", false, p.apply(ctx, announce, progress)
 	})
 	if err != nil {
 		return err
 	}
-	return p.poll(ctx, p.limits().Creating, progress, p.obstacle)
+	if former == nil {
+		if err = p.poll(ctx, p.limits().Creating, progress, p.obstacle); err != nil {
+			progress("the objects of the manager stay until roboconf destroy --at " + p.Environment)
+		}
+		return err
+	}
+	notes := former.Meta.Annotations
+	set := p.set(notes[addressNote])
+	if set.Spec.Template.Meta.Annotations[revisionNote] == notes[revisionNote] {
+		return nil
+	}
+	progress("replacing the pod of the manager, because its settings have changed; machines go on")
+	err = p.poll(ctx, p.limits().Creating, progress, func(ctx context.Context) (string, bool, error) {
+		why, lasts, err := p.obstacle(ctx)
+		return why, lasts || lacksImage(why), err
+	})
+	if err == nil {
+		return nil
+	}
+	progress("restoring the former pod of the manager")
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), movePatience) // also after Ctrl-C
+	defer cancel()
+	set.Spec.Template = *former
+	return errors.Join(err, p.api.Apply(ctx, set))
 }
 
-func (p *Pod) apply(ctx context.Context, announce func()) error {
+// running returns the description of the pod if that runs; nil otherwise.
+func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
+	if why, _, err := p.obstacle(ctx); why != "" || err != nil {
+		return nil, err
+	}
+	var set kubeapi.StatefulSet
+	if found, err := p.find(ctx, &set); !found {
+		return nil, err
+	}
+	return &set.Spec.Template, nil
+}
+
+func (p *Pod) apply(ctx context.Context, announce func(), warn func(string)) error {
 	var (
 		set     kubeapi.StatefulSet
 		service kubeapi.Service
@@ -42,6 +82,9 @@ func (p *Pod) apply(ctx context.Context, announce func()) error {
 	}
 	if err != nil {
 		return err
+	}
+	if has := claim.Spec.StorageClassName; claim.UID != "" && cmp.Or(p.claim().Spec.StorageClassName, has) != has {
+		warn(fmt.Sprintf("warning: the volume of the manager stays in the storage class %q until destroy removes it", has))
 	}
 	// Machines know the address, so a Service that somebody deleted gets the same one again.
 	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressNote]))

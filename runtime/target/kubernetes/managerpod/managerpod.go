@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
@@ -79,11 +80,17 @@ func (p *Pod) obstacle(ctx context.Context) (why string, lasts bool, err error) 
 		return "its StatefulSet is missing or scaled to 0; roboconf push --to " + p.Environment + " restores it", true, err
 	}
 	pod, why, err := p.api.PodOf(ctx, &set)
-	if pod != nil && why == "" && pod.Annotations[revisionNote] != set.Spec.Template.Meta.Annotations[revisionNote] {
+	if pod != nil && (why == "" || lacksImage(why)) &&
+		pod.Annotations[revisionNote] != set.Spec.Template.Meta.Annotations[revisionNote] {
 		why = "waiting for a pod with its new settings"
+	}
+	if lacksImage(why) {
+		why += "; check kubernetes.manager.image or engine.image, then push again"
 	}
 	return why, false, err
 }
+
+func lacksImage(obstacle string) bool { return strings.HasPrefix(obstacle, "waiting for the image") }
 
 // movePatience is how long a command waits for a pod that may be moving to another node.
 const movePatience = 20 * time.Second

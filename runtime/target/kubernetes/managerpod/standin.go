@@ -3,6 +3,7 @@ package managerpod
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
@@ -34,7 +35,7 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 	} else if refused := p.tryPod(ctx, false); errors.Is(refused, errNoAccount) { // the review has the others
 		r.Blockers = append(r.Blockers, refused.Error())
 	}
-	r.Notes = append(r.Notes, "+ install the manager "+p.name()+"  "+kinds)
+	r.Notes = slices.Insert(r.Notes, 0, "+ install the manager "+p.name()+"  "+kinds)
 	return r, err
 }
 
