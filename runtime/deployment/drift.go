@@ -23,7 +23,8 @@ func Drifts(ctx context.Context, f Record) ([]api.Drift, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
-	if f.live == nil && f.connectsOut() { // a running manager alone knows the ports and volumes of its machines
+	// A running manager alone knows the ports and volumes of its machines.
+	if f.live == nil && (f.connectsOut() || f.Platform().Restarts) {
 		if list, err := client.Get(ctx, f.Manager(), api.GetDrifts, api.None{}); !errors.Is(err, api.ErrNoManager) {
 			return list, err
 		}
@@ -70,7 +71,9 @@ func died(st manager.Status) bool {
 // specOf returns a machine that exists, for calls to its handler that no manager makes.
 func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
 	own := f.describedMachine(app, st)
-	if i := model.Find(app.Instances, st.Path); i != nil {
+	if requested, known := app.Requested[st.Path]; known && f.Platform().Restarts { // also with its image and memory
+		own.Properties = requested
+	} else if i := model.Find(app.Instances, st.Path); i != nil {
 		described := own.Properties
 		own.Properties = map[string]string{}
 		maps.Copy(own.Properties, model.WithDockerNames(i.Data))
@@ -108,6 +111,9 @@ func (f Record) driftsOf(
 	comparer, compares := here.Handler().(target.Comparer)
 	if !compares {
 		return list, nil
+	}
+	if _, known := app.Requested[st.Path]; !known && f.Platform().Restarts {
+		return nil, fmt.Errorf("compare %s with the cluster: %w", st.Path, api.ErrNoManager)
 	}
 	found, err := comparer.Compare(ctx, spec)
 	for _, d := range found {
