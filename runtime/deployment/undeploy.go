@@ -39,6 +39,10 @@ func (s *Running) undeployAll(ctx context.Context, wait time.Duration, progress 
 		if err := s.brokers.Await(ctx, wait); err != nil {
 			return err
 		}
+		if s.Platform().Restarts && slices.ContainsFunc(s.Statuses(), func(st manager.Status) bool { return st.Unknown }) {
+			progress("waiting for the agents to connect") // they need time to find a manager that has moved
+			s.awaitAgents(ctx)
+		}
 		if err := s.undeploySoftware(ctx, progress); err != nil {
 			return err
 		}
