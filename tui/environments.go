@@ -29,9 +29,12 @@ func (rs *runs) environmentActions() []pane.Action {
 
 func (rs *runs) chooseKind() {
 	c := pane.Choose{Title: "Add a destination", Lines: []string{"Where do its machines come from?"}}
+	taken := ""
 	for _, k := range setup.Kinds() {
+		key := strings.TrimLeft(k.Name, taken)[:1] // its first letter that is free
+		taken += key
 		title := k.Title.In(rs.cfg.Language)
-		c.Options = append(c.Options, act("destination."+k.Name, k.Name[:1], title, "", func() { rs.fillIn(k) }))
+		c.Options = append(c.Options, act("destination."+k.Name, key, title, "", func() { rs.fillIn(k) }))
 	}
 	rs.do(c)
 }

@@ -71,7 +71,7 @@ func TestAddADestinationIsFound(t *testing.T) {
 	p, _ := withCloud(t, 80, 24, diag.English)
 	for _, word := range []string{"environment", "cloud", "push", "destination"} {
 		p.command("", word)
-		p.See("Where do its machines come from?")
+		p.See("Where do its machines come from?", "s   Hosts with SSH", "w   Docker Swarm")
 		p.Keys("esc")
 	}
 	p.Keys("ctrl+k", "3")

@@ -87,7 +87,13 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	if err != nil {
 		return nil, fmt.Errorf("find the program for shells: %w", err)
 	}
-	far := remote.Options{Quiet: true, Progress: func(string) {}} // the terminal shows what the gateway reports
+	opening, opened := context.WithCancel(ctx)
+	defer opened()
+	far := remote.Options{Quiet: true, Progress: func(text string) {
+		if progress != nil && opening.Err() == nil { // later, the terminal shows what the gateway reports
+			progress(text)
+		}
+	}}
 	here := func(g *server.Gateway) { g.Waiting, g.Folder, q.Attached = l.standby.Take(), true, l.attached }
 	d, disconnect, err := connect(reference, far, here)
 	if err != nil {

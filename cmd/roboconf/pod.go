@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
@@ -60,6 +62,24 @@ func withPod(o remote.Options, e environment.Environment) (remote.Options, error
 	g.Options.Platforms = append(platform.Registry{cluster.Platform(kubernetes.Name, "", engine)}, platforms()...)
 	g.Folder, o.Pod, o.StandIn = true, pod, g.Connect
 	return o, nil
+}
+
+// connectPlanner is connectLocal for the first plan of an environment. In Kubernetes, that includes its manager.
+func connectPlanner(ctx context.Context, dir, name string) (*client.Client, error) {
+	e, err := environment.Open(dir, name)
+	if reference := deployment.In(dir, name); err != nil || !e.Manager.IsPod() || usesLogin(reference) {
+		return connectLocal(ctx, reference)
+	}
+	o, err := withPod(remote.Options{Dir: dir}, e)
+	if err != nil {
+		return nil, err
+	}
+	c, disconnect := o.StandIn()
+	context.AfterFunc(ctx, func() {
+		_ = disconnect() // it has no manager
+		o.Pod.Close()
+	})
+	return c, nil
 }
 
 func envRoleCommand(s streams) *cobra.Command {

@@ -5,11 +5,13 @@ import (
 	"os"
 	"slices"
 
+	"github.com/roboconf/workbench/docker/swarm"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/tui/destinations"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -22,7 +24,7 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	}
 	a := destinations.Application{
 		Connect: func(ctx context.Context, name string) (*client.Client, error) {
-			return connectLocal(ctx, deployment.In(dir, name))
+			return connectPlanner(ctx, dir, name)
 		},
 		Status: func(ctx context.Context, name string) (api.Status, error) { return statusIn(ctx, dir, name) },
 	}
@@ -37,8 +39,9 @@ func preflight(ctx context.Context, dir string) (live.Preflight, error) {
 	}
 	for _, name := range environment.List(dir) {
 		e := destinations.Environment{Name: name, Manager: managerHost(dir, name)}
-		e.Login = usesLogin(deployment.In(dir, name))
-		_, e.Invalid = environment.Read(dir, name)
+		read, err := environment.Read(dir, name)
+		onNode := e.Manager != "" && platform.HandlerOf(read.Target) == swarm.Name // its socket is one of that host
+		e.Invalid, e.Unchecked = err, onNode || usesLogin(deployment.In(dir, name))
 		a.Environments = append(a.Environments, e)
 	}
 	for _, name := range withoutFile(root, dir) {

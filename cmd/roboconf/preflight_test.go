@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/samples"
 )
@@ -97,5 +98,25 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 	}
 	if wrong := places[1]; wrong.Environment != "wrong" || !strings.Contains(wrong.Off, "there are away") {
 		t.Errorf("a target that is missing: %+v", wrong)
+	}
+}
+
+// The socket in the target of a swarm is one of its manager's host.
+func TestSwarmOfAnotherHostIsNotCheckedHere(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	t.Setenv("PATH", t.TempDir()) // without ssh
+	dir := clitest.Folder(t, map[string]string{
+		".roboconf/targets/prod.properties":      "handler = swarm\nswarm.endpoint = unix:///missing.sock\n",
+		".roboconf/environments/prod.properties": "target = prod\nmanager = ssh://node.invalid\nmanager.address = node:1\n",
+	})
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join("..", "..", "samples", "hello"))); err != nil {
+		t.Fatal(err)
+	}
+	out, err := preflight(t.Context(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if last := out.Destinations[len(out.Destinations)-1]; last.Environment != "prod" || last.Needs != nil || last.Off != "" {
+		t.Errorf("the last destination is %+v", last)
 	}
 }

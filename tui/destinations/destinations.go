@@ -28,7 +28,7 @@ type Environment struct {
 	Reference string // of the application in it, for commands
 	Manager   string // its host; "" for this one
 	Invalid   error  // what is wrong with its files
-	Login     bool   // its manager is reached with a token, so this host needs no access to its machines
+	Unchecked bool   // only its manager needs access to its machines, so this host does not check them
 	Lost      bool   // it is deployed, but its file is gone
 }
 
@@ -119,7 +119,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 	manager.Go(func() { place.Deployed, place.Unknown = a.describe(ctx, e.Name) })
 	var found api.Preflight
 	c, err := a.Connect(ctx, e.Name)
-	if err = cmp.Or(e.Invalid, err); err == nil && !e.Lost && !e.Login {
+	if err = cmp.Or(e.Invalid, err); err == nil && !e.Lost && !e.Unchecked {
 		found, err = client.Get(ctx, c, api.GetPreflight, api.PreflightQuery{})
 	}
 	manager.Wait()
@@ -132,7 +132,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 	case err != nil:
 		place.Off, place.Invalid = err.Error(), err
 		return place
-	case e.Login: // the plan is computed when it is opened
+	case e.Unchecked: // the plan is computed when it is opened
 		place.Title += ", managed on " + e.Manager
 		return place
 	}
