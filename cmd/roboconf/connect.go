@@ -247,7 +247,8 @@ func theSite(ctx context.Context, named string) (deployed, error) {
 		return deployed{}, err
 	case len(folders) == 0:
 		return deployed{}, fmt.Errorf(
-			"find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR", api.ErrNoDeployment)
+			"find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR%s",
+			api.ErrNoDeployment, environment.ElsewhereHint(currentFolder()))
 	case len(folders) > 1:
 		return deployed{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site", len(folders))
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/sanitize"
@@ -63,7 +64,7 @@ func (o statusOptions) run(ctx context.Context, s streams, args []string) error 
 		return unread
 	}
 	if len(all) == 0 {
-		s.say("nothing is deployed on this host; start with roboconf up DIR")
+		s.say("nothing is deployed on this host; start with roboconf up DIR%s", environment.ElsewhereHint(currentFolder()))
 	}
 	if o.format == "text" {
 		s = s.cleaned()
@@ -253,7 +254,7 @@ func statusRow(i api.Instance) []string {
 	details := strings.TrimSpace(addressDetails(i) + " " + conditionDetails(i))
 	if p := i.Progress; p != nil && i.Problem == "" && !i.Unknown {
 		details = strings.TrimSpace(details + " " + p.Activity + " for " + api.Elapsed(time.Since(p.Since)))
-	} else if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" {
+	} else if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" && i.Unreachable == nil {
 		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0]))
 	}
 	state, since := i.Now()
@@ -278,6 +279,9 @@ func addressDetails(i api.Instance) string {
 		outside = []string{"public: " + i.PublicAddress}
 	}
 	details := i.Address
+	if i.Node != "" {
+		details += " on " + i.Node
+	}
 	for _, a := range outside {
 		details += " (" + a + ")"
 	}

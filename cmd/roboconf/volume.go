@@ -16,7 +16,7 @@ func volumeCommand(s streams) *cobra.Command {
 		Long: "A volume keeps a folder of a machine after the machine is removed. Declare it in the target or in the data of an instance:\n" +
 			"machine.volumes = data:/var/lib/mysql. roboconf down keeps volumes, " +
 			"and the next machine at the same path of the same application\n" +
-			"uses them again. In a cloud, the commands see the volumes " +
+			"uses them again. In a cloud or cluster, the commands see the volumes " +
 			"of this application and environment that no machine uses.",
 		Args: cobra.NoArgs,
 	}

@@ -59,7 +59,7 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 		}
 		facts = cluster.Facts{
 			Kind: "service " + s.name() + " on " + n.Description.Hostname, Image: containerOf(task.Spec).Image,
-			Memory: valueOf(valueOf(task.Spec.Resources).Limits).MemoryBytes,
+			Memory: valueOf(valueOf(task.Spec.Resources).Limits).MemoryBytes, Node: n.Description.Hostname,
 		}
 		for _, p := range slices.Compact(slices.SortedFunc(
 			slices.Values(task.Status.PortStatus.Ports), swarm.PortConfig.Compare)) { // IPv6 repeats them
@@ -98,8 +98,8 @@ func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error
 		return nil
 	})
 	if err != nil {
-		return nil, refuse(target.Invalid, "this needs the engine of the node %s: %v; "+
-			"set %s = ssh://USER@HOST in the target and push", n.Description.Hostname, err, nodeKey(n))
+		return nil, refuse(target.Invalid, "this needs the engine of the node %s: %v; give the host of the manager "+
+			"access to it, or set %s = ssh://USER@HOST in the target and push", n.Description.Hostname, err, nodeKey(n))
 	}
 	return c, nil
 }

@@ -22,7 +22,8 @@ type Outlook struct {
 	Endpoints []string  `json:"endpoints,omitempty"`
 	Billed    bool      `json:"billed,omitempty"`   // it exists in a cloud that charges for it
 	Progress  *Progress `json:"progress,omitempty"` // what it is doing, unless it is ready and idle
-	// KeepsVolume is set if the model gives it a volume of a cloud, which outlives it.
+	Node      string    `json:"node,omitempty"`     // where a cluster runs it
+	// KeepsVolume is set if the model gives it a volume of a cloud or cluster, which outlives it.
 	KeepsVolume bool `json:"keepsVolume,omitempty"`
 }
 

@@ -33,7 +33,7 @@ func (s *Running) Waiting() (w api.Waiting) {
 	return w
 }
 
-// outlooks returns what the manager has seen of the machines of an environment, by path. It calls no target.
+// outlooks returns what the manager has seen of the machines of an environment, by path. Only clusters are asked.
 func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 	f := s.Current()
 	if f.Environment == "" {
@@ -59,14 +59,14 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 		if platform.HandlerOf(properties) == hostsHandler && inModel()[st.Path] != nil { // no firewall keeps its first ports
 			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
 		}
-		if publisher, is := s.provider.(platform.Publisher); is && properties[target.PortsKey] != "" {
-			o.Endpoints = publisher.Endpoints(app.Name, st)
+		if locator, is := s.provider.(platform.Locator); is {
+			o.Node, o.Endpoints = locator.Locate(app.Name, st, properties[target.PortsKey] != "")
 		}
 		if priced, is := target.As[target.Priced](s.provider.Handler(), properties); is && st.MachineID != "" {
 			o.Billed = len(priced.Parts(properties)) > 0
 		}
 		_, attaches := target.As[target.VolumeAttacher](s.provider.Handler(), properties)
-		o.KeepsVolume = attaches && st.MachineID != "" && len(targetkeys.VolumesOf(properties)) > 0
+		o.KeepsVolume = (attaches || f.Platform().Restarts) && st.MachineID != "" && len(targetkeys.VolumesOf(properties)) > 0
 		all[st.Path] = o
 	}
 	return all

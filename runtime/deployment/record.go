@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -373,7 +374,7 @@ func findIn(list []Record, what string) (Record, error) {
 }
 
 // notFound returns api.ErrNoDeployment with the places where the application runs instead, or else the deployments that exist.
-func notFound(what, environment string, all []Record) error {
+func notFound(what, at string, all []Record) error {
 	source, _ := absolute(what) // "" is the source of none
 	var places []string
 	for _, f := range all {
@@ -389,13 +390,16 @@ func notFound(what, environment string, all []Record) error {
 	switch {
 	case len(places) > 0:
 		advice = "; it runs " + strings.Join(places, " and ")
-	case environment != "":
-		advice = fmt.Sprintf("; roboconf push --to %s %s deploys it", shellword.Join(environment), shellword.File(what))
-		advice = expiryHint(source, environment) + loginHint(source, environment) + advice
+	case at != "":
+		advice = fmt.Sprintf("; roboconf push --to %s %s deploys it", shellword.Join(at), shellword.File(what))
+		advice = expiryHint(source, at) + loginHint(source, at) + advice
 	case len(all) == 0:
 		advice = ": nothing is deployed on this host; roboconf up DIR does that"
 	}
-	return fmt.Errorf("find %q: %w%s", In(what, environment), api.ErrNoDeployment, advice)
+	if at == "" && len(places) == 0 {
+		advice += environment.ElsewhereHint(source)
+	}
+	return fmt.Errorf("find %q: %w%s", In(what, at), api.ErrNoDeployment, advice)
 }
 
 func sources(list []Record) string {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
@@ -231,4 +232,18 @@ func read(dir, name string) (config.Environment, error) {
 		return e, fmt.Errorf("read the environment %s: %w", name, err)
 	}
 	return e, nil
+}
+
+// ElsewhereHint names the environments of a folder whose deployments this host does not know; "" if there are none.
+func ElsewhereHint(dir string) string {
+	var flags []string
+	for _, name := range List(dir) {
+		if e, err := Open(dir, name); err == nil && e.Manager != (Host{}) {
+			flags = append(flags, shellword.Join("--at", name))
+		}
+	}
+	if flags == nil {
+		return ""
+	}
+	return "; to ask a manager elsewhere, add " + strings.Join(flags, " or ")
 }

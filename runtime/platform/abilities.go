@@ -97,10 +97,10 @@ type Observer interface {
 	Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts
 }
 
-// Publisher is a Provider that publishes the ports of machines at other addresses than their own.
-type Publisher interface {
-	// Endpoints returns how users reach these ports. It may be called often.
-	Endpoints(app string, machine manager.Status) []string
+// Locator is a Provider whose machines move between nodes, and have their ports at other addresses than their own.
+type Locator interface {
+	// Locate returns the node of a machine, and how users reach its ports. It may be called often.
+	Locate(app string, machine manager.Status, hasPorts bool) (node string, endpoints []string)
 }
 
 // LogReader is a Provider that can read the logs of agents.

@@ -141,6 +141,8 @@ func (s *story) grow(t *testing.T) {
 	s.Edit(t, instancesFile, "count: 2;", "count: 3;")
 	s.apply(t)
 	s.serves(t, entry, "/app1", "/app2", "/app3")
+	s.Run(t, "", "drift")
+	s.Await(t, "the node of /app3", func(st api.Status) bool { return Instance(st, "/app3").Node == s.Victim.Name })
 }
 
 func (s *story) shrink(t *testing.T) {

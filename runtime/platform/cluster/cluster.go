@@ -46,9 +46,9 @@ type provider struct {
 var _ interface {
 	platform.Definer
 	platform.HostUser
+	platform.Locator
 	platform.LogReader
 	platform.Observer
-	platform.Publisher
 	platform.Reviewer
 	target.ConsoleReader
 } = (*provider)(nil)

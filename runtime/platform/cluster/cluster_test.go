@@ -40,7 +40,7 @@ func (e *spy) Facts(ctx context.Context, _ target.Spec) (cluster.Facts, error) {
 		return cluster.Facts{}, ctx.Err()
 	}
 	at := cluster.Endpoint{Host: e.node, Port: 8080, Machine: 80, Protocol: "tcp"}
-	return cluster.Facts{Kind: "task", Endpoints: []cluster.Endpoint{at}}, nil
+	return cluster.Facts{Kind: "task", Node: e.node, Endpoints: []cluster.Endpoint{at}}, nil
 }
 
 func (e *spy) FollowLog(ctx context.Context, _ target.Spec, _ time.Time, take func(time.Time, string)) error {
@@ -130,8 +130,8 @@ func TestEndpointsFollowTheMachineAndOutlastTheEngine(t *testing.T) {
 		} {
 			time.Sleep(c.after)
 			e.node = c.node
-			got := p.Endpoints("shop", manager.Status{Path: "/web", MachineID: "1", Address: c.address})
-			if !slices.Equal(got, []string{"http://" + c.want + ":8080/"}) || e.asked != c.asked {
+			node, got := p.Locate("shop", manager.Status{Path: "/web", MachineID: "1", Address: c.address}, true)
+			if !slices.Equal(got, []string{"http://" + c.want + ":8080/"}) || node != c.want || e.asked != c.asked {
 				t.Errorf("step %d: %v after %d questions", i, got, e.asked)
 			}
 		}

@@ -60,6 +60,7 @@ func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (
 		return facts
 	}
 	facts = api.MachineFacts{Kind: seen.Kind, Image: seen.Image, Memory: seen.Memory}
+	facts.Node = seen.Node
 	for _, e := range seen.Endpoints {
 		facts.Endpoints = append(facts.Endpoints, api.EndpointAt(e.Host, e.Port, e.Machine, e.Protocol))
 	}
@@ -69,7 +70,7 @@ func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (
 // endpointsAge is when the engine is asked again for the endpoints of a machine that has not moved.
 const endpointsAge = 10 * time.Second
 
-// endpointCache has the last answer for each machine with published ports.
+// endpointCache has the last answer for each machine.
 type endpointCache struct {
 	mu    sync.Mutex
 	known map[target.Key]endpoints // without generations
@@ -78,12 +79,13 @@ type endpointCache struct {
 
 type endpoints struct {
 	list    []string
+	node    string
 	address string // of the machine
 	read    time.Time
 }
 
-// Endpoints implements platform.Publisher. While the engine is away, it returns the last ones.
-func (p *provider) Endpoints(app string, st manager.Status) []string {
+// Locate implements platform.Locator. While the engine is away, it returns the last answer.
+func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string, []string) {
 	c, key := &p.published, target.Key{App: app, Scope: st.Path}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,13 +93,14 @@ func (p *provider) Endpoints(app string, st manager.Status) []string {
 	if last.address != st.Address {
 		last = endpoints{address: st.Address}
 	}
-	if st.Address == "" || time.Since(last.read) < endpointsAge || time.Since(c.away) < endpointsAge {
-		return slices.Clone(last.list)
+	settled := !hasPorts && last.node != "" && st.Unreachable == nil && last.read.After(st.Since)
+	if st.Address == "" || settled || time.Since(last.read) < endpointsAge || time.Since(c.away) < endpointsAge {
+		return last.node, slices.Clone(last.list)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
 	defer cancel()
 	if facts := p.factsOf(ctx, app, st); facts.Kind != "" {
-		last.list = facts.Endpoints
+		last.node, last.list = facts.Node, facts.Endpoints
 	} else if ctx.Err() != nil {
 		c.away = time.Now()
 	}
@@ -105,7 +108,7 @@ func (p *provider) Endpoints(app string, st manager.Status) []string {
 		c.known = map[target.Key]endpoints{}
 	}
 	c.known[key] = last
-	return slices.Clone(last.list)
+	return last.node, slices.Clone(last.list)
 }
 
 // Console implements target.ConsoleReader, with the log of the container.

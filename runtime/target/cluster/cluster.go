@@ -48,6 +48,7 @@ type Review struct {
 // Facts describe a machine for users.
 type Facts struct {
 	Kind      string // such as "pod lamp-front-0 on node1"
+	Node      string // "" while it has none
 	Image     string
 	Memory    int64 // its limit in bytes; 0 for none
 	Endpoints []Endpoint

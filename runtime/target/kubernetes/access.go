@@ -24,8 +24,8 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 		pod = cmp.Or(pod, podOf(set))
 		own := containerOf(pod.Spec)
 		f = cluster.Facts{Kind: "pod " + pod.Name, Image: own.Image, Memory: own.Resources.Limits["memory"].Milli() / 1000}
-		if pod.Spec.NodeName != "" {
-			f.Kind += " on " + pod.Spec.NodeName
+		if f.Node = pod.Spec.NodeName; f.Node != "" {
+			f.Kind += " on " + f.Node
 		}
 		if waiting != "" {
 			f.Kind += ", " + waiting

@@ -91,7 +91,7 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 	case class >= 0 && s.classes[class].Provisioner != noProvisioner:
 		if provisioner := s.classes[class].Provisioner; strings.Contains(provisioner, "local") ||
 			strings.Contains(provisioner, "hostpath") {
-			r.warn(who, "volumes of %s probably stay on one node; a pod then waits while its node is away", provisioner)
+			r.warn(who, "volumes of %s probably stay on one node, so %s", provisioner, whileAway(who))
 		}
 		return
 	case class >= 0:
@@ -108,10 +108,18 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 		r.block(who, "%s, and no volume of %s is free; set %s, or have one made", problem, size, StorageClassKey)
 	default:
 		if hostOf(s.volumes[free]) != "" {
-			r.warn(who, "the volume will be bound to one node, so the pod waits while that node is drained or away")
+			r.warn(who, "the volume will be bound to one node, so %s", whileAway(who))
 		}
 		s.volumes = slices.Delete(s.volumes, free, free+1)
 	}
+}
+
+// whileAway returns the risk of a volume that only one node reaches.
+func whileAway(who string) string {
+	if who == theManager {
+		return "nothing heals while that node is drained or away; see kubernetes.manager.storage-class"
+	}
+	return "the pod waits while that node is drained or away"
 }
 
 // hostOf returns the only node that reaches a volume; "" if there may be more.
@@ -144,8 +152,7 @@ func (r *review) checkBound(it *item, claim *kubeapi.PersistentVolumeClaim, s *s
 				claim.Name, node, ConstraintKey)
 			return
 		}
-		r.warn(it.who, "the volume %s is bound to the node %s, so the pod waits while that node is drained or away",
-			claim.Name, node)
+		r.warn(it.who, "the volume %s is bound to the node %s, so %s", claim.Name, node, whileAway(it.who))
 	}
 }
 

@@ -26,8 +26,8 @@ func (r *review) checkQuotas(ctx context.Context) error {
 		for _, name := range slices.Sorted(maps.Keys(q.Spec.Hard)) {
 			if left := max(0, q.Spec.Hard[name].Milli()-q.Status.Used[name].Milli()); needs[name] > left {
 				exceeded = true
-				r.block("", "the quota %s has %s of %s %s left, but the plan needs %s; ask for less, or have it raised",
-					q.Name, amount(name, left), q.Spec.Hard[name], name, amount(name, needs[name]))
+				r.block("", "the quota %s has %s of %s %s left, but the plan needs %s; ask for less%s, or have it raised",
+					q.Name, amount(name, left), q.Spec.Hard[name], name, amount(name, needs[name]), keyFor(name))
 			}
 		}
 	}
@@ -37,6 +37,13 @@ func (r *review) checkQuotas(ctx context.Context) error {
 		}
 	}
 	return err
+}
+
+// keyFor names the key that sets the usage of a resource, if there is one.
+func keyFor(name string) string {
+	return map[string]string{
+		"storage": " with machine.volume-size.NAME", "memory": " with engine.memory", "cpu": " with engine.cpus",
+	}[name[strings.LastIndex(name, ".")+1:]]
 }
 
 func amount(name string, milli int64) kubeapi.Quantity {

@@ -67,7 +67,10 @@ func (f *findings) add(who, text string) {
 	}
 }
 
-const warning = "warning: "
+const (
+	warning    = "warning: "
+	theManager = "the manager"
+)
 
 func (f *findings) lines() (all []string) {
 	for _, text := range f.texts {
@@ -130,7 +133,7 @@ func (r *review) run(ctx context.Context, machines []target.Spec, manager []kube
 			r.include(s.Key.Scope, b, append([]kubeapi.Object{b.statefulSet()}, b.parts()...))
 		}
 	}
-	r.include("the manager", nil, manager)
+	r.include(theManager, nil, manager)
 	for _, step := range []func(context.Context) error{r.read, r.dryRun, r.checkQuotas, r.checkVolumes, r.checkPods} {
 		if err == nil {
 			err = step(ctx)

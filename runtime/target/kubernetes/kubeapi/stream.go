@@ -74,7 +74,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 				return exit, nil
 			}
 		}
-		e.Err = errors.New(end.Message)
+		e.Err = errors.New(strings.ReplaceAll(end.Message, "Internal error occurred: ", ""))
 	}
 	return 0, e
 }

@@ -72,6 +72,10 @@ func (p *Pod) Obstacle() string {
 		return because("waiting for a new pod", p.Status.Message)
 	case node == "":
 		message, _, _ := strings.Cut(p.Condition("PodScheduled").Message, " preemption:")
+		message, _, _ = strings.Cut(message, " no new claims to deallocate") // this is about devices
+		if strings.Contains(message, "PersistentVolume's node affinity") || strings.Contains(message, "volume node affinity") {
+			return because("waiting for the node that has its volume", message)
+		}
 		return because("waiting for a node", message)
 	}
 	for _, c := range p.Status.ContainerStatuses {
