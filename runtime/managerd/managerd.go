@@ -83,7 +83,7 @@ type Config struct {
 	Adopt      bool             // see manager.Config
 	Takeover   manager.Takeover // see manager.Config
 	Restarts   bool             // see manager.Config
-	Workers    int              // limit for parallel creations, and for parallel terminations; 8 each when zero
+	Workers    int              // limit for parallel creations, and for terminations; when zero 8, in clusters 32
 
 	// Output receives what recipes print. It is called from the event loop and must return immediately. It may be nil.
 	Output func(manager.Output)

@@ -32,6 +32,9 @@ func (c Config) filled() Config {
 	}
 	if c.Workers <= 0 {
 		c.Workers = 8
+		if c.Restarts { // the engine has its own queue, and a container that waits for a node keeps its worker
+			c.Workers = 32
+		}
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)

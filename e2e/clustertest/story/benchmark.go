@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Benchmark measures the time until the agents of 20 new machines are connected, and that of bare. That starts as many
@@ -31,11 +32,16 @@ func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remo
 		})
 		began := time.Now()
 		remove := bare(b, machines)
-		without += time.Since(began)
+		took := time.Since(began)
+		without += took
 		remove()
 
 		began = time.Now()
 		u.Run(b, "", "do", "deploy", "all")
+		// Each status starts programs on the processors that the nodes need, and the result has the times anyway.
+		if err := target.Pause(b.Context(), 2*took); err != nil {
+			b.Fatal(err)
+		}
 		all := u.Await(b, "the agents", Started).Instances // the bed has the clock of this host
 		with += slices.MaxFunc(all, func(x, y api.Instance) int { return x.Since.Compare(y.Since) }).Since.Sub(began)
 	}

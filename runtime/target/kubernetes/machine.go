@@ -12,11 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// The pauses between two looks at a pod that starts, and at one that something hinders.
-const (
-	startingPoll = 500 * time.Millisecond
-	hinderedPoll = 2 * time.Second
-)
+// again is the pause between two looks at a pod that starts. Its agent connects without waiting for them.
+const again = 2 * time.Second
 
 // find returns the StatefulSet of a machine; nil if there is none.
 func find(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.StatefulSet, error) {
@@ -184,13 +181,11 @@ func machineOf(k target.Key, set *kubeapi.StatefulSet, pod *kubeapi.Pod) target.
 
 // Advance implements target.Handler. It finishes a Create that was cut, and scales a stopped machine up.
 func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
-	again := startingPoll
 	if seen.Phase == target.Creating {
 		// A missing Secret or claim soon shows as a reason. Until then, the API server is spared the requests.
 		if hindered := strings.Contains(seen.Activity, ": "); !hindered {
 			return false, again, nil
 		}
-		again = hinderedPoll
 	}
 	err := h.existing(ctx, "start the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		b, err := design(s)
