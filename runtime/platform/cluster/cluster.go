@@ -40,7 +40,7 @@ type provider struct {
 	platform.Deployment
 	engine    Engine
 	agents    agentStore // empty unless this process is the manager
-	published endpointCache
+	locations locationCache
 }
 
 var _ interface {

@@ -67,48 +67,48 @@ func (p *provider) factsOf(ctx context.Context, app string, st manager.Status) (
 	return facts
 }
 
-// endpointsAge is when the engine is asked again for the endpoints of a machine that has not moved.
-const endpointsAge = 10 * time.Second
+// locationAge is when the engine is asked again for the endpoints of a machine that has not moved.
+const locationAge = 10 * time.Second
 
-// endpointCache has the last answer for each machine.
-type endpointCache struct {
+// locationCache has the last answer for each machine.
+type locationCache struct {
 	mu    sync.Mutex
-	known map[target.Key]endpoints // without generations
-	away  time.Time                // when the engine last did not answer in time
+	known map[target.Key]location // without generations
+	away  time.Time               // when the engine last did not answer in time
 }
 
-type endpoints struct {
-	list    []string
-	node    string
-	address string // of the machine
-	read    time.Time
+type location struct {
+	endpoints []string
+	node      string
+	address   string // of the machine
+	read      time.Time
 }
 
 // Locate implements platform.Locator. While the engine is away, it returns the last answer.
 func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string, []string) {
-	c, key := &p.published, target.Key{App: app, Scope: st.Path}
+	c, key := &p.locations, target.Key{App: app, Scope: st.Path}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := c.known[key]
 	if last.address != st.Address {
-		last = endpoints{address: st.Address}
+		last = location{address: st.Address}
 	}
 	settled := !hasPorts && last.node != "" && st.Unreachable == nil && last.read.After(st.Since)
-	if st.Address == "" || settled || time.Since(last.read) < endpointsAge || time.Since(c.away) < endpointsAge {
-		return last.node, slices.Clone(last.list)
+	if st.Address == "" || settled || time.Since(last.read) < locationAge || time.Since(c.away) < locationAge {
+		return last.node, slices.Clone(last.endpoints)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
 	defer cancel()
 	if facts := p.factsOf(ctx, app, st); facts.Kind != "" {
-		last.node, last.list = facts.Node, facts.Endpoints
+		last.node, last.endpoints = facts.Node, facts.Endpoints
 	} else if ctx.Err() != nil {
 		c.away = time.Now()
 	}
 	if last.read = time.Now(); c.known == nil {
-		c.known = map[target.Key]endpoints{}
+		c.known = map[target.Key]location{}
 	}
 	c.known[key] = last
-	return last.node, slices.Clone(last.list)
+	return last.node, slices.Clone(last.endpoints)
 }
 
 // Console implements target.ConsoleReader, with the log of the container.

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
-// again is the pause between two looks at a pod that starts. Its agent connects without waiting for them.
-const again = 2 * time.Second
+// startingPoll is the pause between two looks at a pod that starts. Its agent connects without waiting for them.
+const startingPoll = 2 * time.Second
 
 // find returns the StatefulSet of a machine; nil if there is none.
 func find(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.StatefulSet, error) {
@@ -184,7 +184,7 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 	if seen.Phase == target.Creating {
 		// A missing Secret or claim soon shows as a reason. Until then, the API server is spared the requests.
 		if hindered := strings.Contains(seen.Activity, ": "); !hindered {
-			return false, again, nil
+			return false, startingPoll, nil
 		}
 	}
 	err := h.existing(ctx, "start the machine", s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
@@ -200,7 +200,7 @@ func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machin
 		}
 		return c.Patch(ctx, set, kubeapi.Change{Replicas: new(1)})
 	})
-	return err == nil && seen.Phase == target.Running, again, err
+	return err == nil && seen.Phase == target.Running, startingPoll, err
 }
 
 // Destroy implements target.Handler. Claims stay. A pod is never deleted by force, because its node may still run it.
