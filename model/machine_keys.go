@@ -10,6 +10,23 @@ const (
 	DockerVolumes  = "docker.volumes"
 )
 
+// The properties of a machine that runs the image of a component. They are made with the plan, from the keys of that
+// component (package build), together with DockerImage, DockerPorts, DockerVolumes and those of options and variables.
+const (
+	DockerImage = "docker.image"
+	// DockerImageID is the id that DockerImage had then. Only such machines have it.
+	DockerImageID = "docker.image-id"
+	// DockerMountPrefix is followed by a folder of the machine. The value is an item of the key volumes: a named volume that
+	// machines share, or an absolute path of the host.
+	DockerMountPrefix = "docker.mount."
+	// DockerReads are the files outside of the project that the build or the program got, one on each line.
+	DockerReads       = "docker.reads"
+	DockerHostname    = "docker.hostname"
+	DockerAliases     = "docker.aliases"
+	DockerLabelPrefix = "docker.label."
+	DockerPlatform    = "docker.platform"
+)
+
 var neutralNames = [...]struct{ neutral, docker string }{
 	{"machine.packages", DockerPackages}, {"machine.ports", DockerPorts}, {"machine.volumes", DockerVolumes},
 }

@@ -35,6 +35,12 @@ type Policy struct {
 	User string `json:"user,omitempty"`
 	// Sync are patterns of files that the program reloads by itself, separated by blanks; see Synced.
 	Sync string `json:"sync,omitempty"`
+
+	// Image means that the component is a container image, which its machine runs. As in Compose, its imports only
+	// order its start, and a slow start is never ended.
+	Image bool `json:"image,omitempty"`
+	// StartAfter are the imported components that only have to run, not to be ready, separated by blanks.
+	StartAfter string `json:"startAfter,omitempty"`
 }
 
 // Values of Policy.Drain.

@@ -14,6 +14,7 @@ import (
 type PublishedPort struct {
 	Address  netip.Addr // address of the host; the zero value if it is not given
 	Host     uint16     // port of the host; 0 if the engine chooses a free one
+	HostLast uint16     // if not 0, the engine chooses a free port from Host to this one
 	Machine  uint16
 	Protocol string // tcp, udp or sctp
 }
@@ -38,7 +39,11 @@ func ParsePublishedPort(text string) (PublishedPort, error) {
 	}
 	var errs [3]error
 	p.Machine, errs[0] = portNumber(machine)
-	p.Host, errs[1] = portNumber(host)
+	if first, last, ok := ParsePortRange(host); !ok {
+		errs[1] = errNoPublishedPort
+	} else if p.Host = first; last > first {
+		p.HostLast = last
+	}
 	if named {
 		p.Address, errs[2] = netip.ParseAddr(strings.Trim(address, "[]"))
 	}
@@ -55,6 +60,17 @@ func cutLast(text string, sign byte) (before, after string, found bool) {
 		return "", text, false
 	}
 	return text[:i], text[i+1:], true
+}
+
+// ParsePortRange parses a port, or FIRST-LAST.
+func ParsePortRange(text string) (first, last uint16, ok bool) {
+	from, to, isRange := strings.Cut(text, "-")
+	first, err := portNumber(from)
+	if !isRange {
+		return first, first, err == nil
+	}
+	last, errLast := portNumber(to)
+	return first, last, err == nil && errLast == nil && first > 0 && first <= last
 }
 
 func portNumber(text string) (uint16, error) {

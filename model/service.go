@@ -1,12 +1,16 @@
 package model
 
 import (
+	"slices"
 	"strings"
 	"time"
 )
 
 // RunScript is the file of a recipe that can stand for the key run. Policy.Run is then this name.
 const RunScript = "scripts/run.sh"
+
+// RunImage is Policy.Run for the entry point and the command of an image.
+const RunImage = "<image>"
 
 // Ready is the check that tells whether a service serves.
 type Ready struct {
@@ -45,3 +49,19 @@ func BuiltinInstallers() []string {
 
 // InstallerFile returns the name that the executable of an external installer has in a recipe (PL-66).
 func InstallerFile(installer string) string { return "installers/" + strings.ToLower(installer) }
+
+// Software returns the components that the graph allows on a machine, at any depth, without inner machines.
+func (g *Graph) Software(machine *Component) []*Component {
+	if machine == nil {
+		return nil
+	}
+	seen := []*Component{machine}
+	for i := 0; i < len(seen); i++ {
+		for _, child := range g.Children(seen[i]) {
+			if !g.IsMachine(child) && !slices.Contains(seen, child) {
+				seen = append(seen, child)
+			}
+		}
+	}
+	return seen[1:]
+}

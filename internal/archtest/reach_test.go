@@ -5,7 +5,7 @@ const (
 	language = `
 		model model/measure model/source model/textfile model/near model/diag model/syntax model/tint
 		model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe
-		model/external model/packages model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl
+		model/external model/image model/packages model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl
 		internal/profiletext mvdan.cc/sh/v3 model/cron model/job model/rollout github.com/netresearch/go-cron `
 	scripts = `
 		model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
@@ -199,10 +199,12 @@ var mayReach = []importRule{
 	{"model/decl", stdOnly, "model model/near model/source model/diag model/textfile model/syntax"},
 	{"model/diag", stdOnly, "model/source"},
 	{"model/external", "it changes a model, with its commands and jobs", scripts + "model"},
+	{"model/image", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint model/properties"},
 	{"model/job", "it reads small files, which name times", `
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		github.com/netresearch/go-cron`},
 	{"model/load", stdOnly, `
+		model/image
 		model model/textfile model/near model/source model/diag model/syntax model/tint model/properties model/decl
 		model/bind model/packages model/rollout`},
 	{"model/measure", "agents use it, without the parser of probe files", ""},

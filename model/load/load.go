@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
@@ -75,6 +76,8 @@ type Result struct {
 	Packages []Package
 	// Overlays are the recipes that are more than one folder, by component.
 	Overlays map[string]*Overlay
+	// Images are the settings of the components that are container images, by component.
+	Images map[string]*image.Spec
 	// Installers are the files of the external installers, by name in lower case.
 	Installers map[string]string
 

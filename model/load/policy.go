@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/source"
@@ -62,9 +63,17 @@ type RecipeFault struct {
 	Expected []string // the valid values
 }
 
-var recipeSchema = newRecipeSchema()
+var recipeSchema, imageSchema = newRecipeSchema(false), newRecipeSchema(true)
 
-func newRecipeSchema() properties.Schema {
+// readRecipe checks recipe.properties. A file that names an image has more keys.
+func readRecipe(name string, f *properties.File) *properties.Values {
+	if f.Value(image.KeyImage) != "" || f.Value(image.KeyBuild) != "" {
+		return imageSchema.Read(name, f)
+	}
+	return recipeSchema.Read(name, f)
+}
+
+func newRecipeSchema(ofImage bool) properties.Schema {
 	duration := func(examples ...string) properties.Type {
 		return properties.Duration(scalar.Seconds, time.Nanosecond, model.MaxDuration, examples...)
 	}
@@ -83,6 +92,10 @@ func newRecipeSchema() properties.Schema {
 		KeyDrain:        {Type: properties.Duration(scalar.Seconds, 0, model.MaxDuration, "60s", "0")},
 	}
 	s := properties.Schema{Lenient: true, Filled: true, AnyCase: KeyTimeout}
+	if ofImage {
+		known[KeyUser] = properties.Key{Type: image.User, Command: true, Strict: true}
+		known[KeyRestart] = properties.Key{Type: imageRestartType}
+	}
 	for _, name := range RecipeKeys {
 		k, ok := known[name]
 		if k.Name = name; !ok {
@@ -90,7 +103,19 @@ func newRecipeSchema() properties.Schema {
 		}
 		s.Keys = append(s.Keys, k)
 	}
+	for _, k := range image.Keys() {
+		if ofImage || k.Name == image.KeyImage || k.Name == image.KeyBuild {
+			s.Keys = append(s.Keys, k)
+		}
+	}
 	return s
+}
+
+func imageRestartType(value string) (string, *properties.Invalid) {
+	if strings.EqualFold(value, image.RestartAlways) {
+		return image.RestartAlways, nil
+	}
+	return restartType(value)
 }
 
 func sourceType(value string) (string, *properties.Invalid) {
@@ -122,8 +147,22 @@ func ReadPolicy(f *properties.File) (p model.Policy, faults []RecipeFault) {
 
 // CheckPolicy is ReadPolicy with findings, for the file with a name.
 func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem) {
-	v := recipeSchema.Read(name, f)
+	v := readRecipe(name, f)
+	if image.SpecOf(name, v) != nil {
+		return imagePolicyOf(v, v.Valid(KeyRun)), v.Problems
+	}
 	return policyOf(v, v.Valid(KeyRun)), v.Problems
+}
+
+// imagePolicyOf is policyOf for an image. Its user belongs to its program, and no account is created for it.
+func imagePolicyOf(v *properties.Values, run string) model.Policy {
+	p := policyOf(v, cmp.Or(run, model.RunImage))
+	p.Image, p.User = true, ""
+	p.StartAfter = strings.Join(slices.Sorted(slices.Values(items(v.Valid(image.KeyStartAfter)))), " ")
+	if v.Valid(KeyRestart) == image.RestartAlways {
+		p.Retries = model.Unlimited
+	}
+	return p
 }
 
 // policyOf returns the policy of the valid values. run is the command of the service, or "". A job has no service.
@@ -181,7 +220,7 @@ func RestartValue(retries int) string {
 // component that has one (MOD-55).
 func (l *loader) readPolicies() {
 	var policies map[string]model.Policy
-	if len(l.listing.configured)+len(l.Overlays) > 0 {
+	if l.Images = nil; len(l.listing.configured)+len(l.Overlays) > 0 {
 		policies = l.policies()
 	}
 	l.App.Graph = l.App.Graph.WithPolicies(policies)
@@ -189,6 +228,7 @@ func (l *loader) readPolicies() {
 
 func (l *loader) policies() map[string]model.Policy {
 	g := l.App.Graph
+	l.Images = map[string]*image.Spec{}
 	policies := make(map[string]model.Policy, len(l.listing.configured)+len(l.Overlays))
 	for _, name := range slices.Sorted(maps.Keys(l.Overlays)) {
 		l.applySettings(policies, name, l.Overlays[name].Settings, []*model.Component{g.Component(name)})
@@ -213,16 +253,26 @@ func (l *loader) applySettings(policies map[string]model.Policy, folder string, 
 		// A missing file sets nothing. The check reports one that cannot be read.
 		texts[i], _ = l.folder.read(l.folder.path(file))
 	}
-	v := recipeSchema.Read(RecipeFile, properties.Parse(MergeSettings(texts)))
+	v := readRecipe(RecipeFile, properties.Parse(MergeSettings(texts)))
 	run := v.Valid(KeyRun)
 	if run == "" && l.runsScript(folder) {
 		run = model.RunScript
 	}
 	service, plain := policyOf(v, run), policyOf(v, "")
+	var spec *image.Spec
+	if len(files) > 0 {
+		spec = image.SpecOf(l.folder.path(files[0]), v)
+	}
+	if spec != nil {
+		service = imagePolicyOf(v, run)
+	}
 	for _, c := range users {
 		p := plain
 		if model.RunsServices(l.App.Graph.Installer(c)) {
 			p = service
+		}
+		if p.Image {
+			l.Images[c.Name] = spec
 		}
 		if p != model.DefaultPolicy {
 			policies[c.Name] = p

@@ -336,7 +336,7 @@ func secretsOf(p platform.Provider, t *template.Template, inValues []model.Secre
 		names[u.Ref.Name] = true
 	}
 	for m := range platform.Machines(t.App) {
-		m.Properties = platform.ModelTarget(t.Targets, m.Component).Properties()
+		m.Properties = template.DockerTarget(t.Targets, m.Component).Properties()
 		for _, value := range p.Properties(m, nil) {
 			for _, r := range secret.References(value) {
 				if r.Kind == secret.Kept {

@@ -61,6 +61,10 @@ func (c *coder) policy(p *model.Policy) {
 			c.text(s)
 		}
 	}
+	if c.format >= 10 {
+		c.flags(&p.Image)
+		c.text(&p.StartAfter)
+	}
 }
 
 func twice(components []*model.Component, facets []*model.Facet) bool {

@@ -168,6 +168,8 @@ func (c *coder) policies(set *map[string]model.Policy) {
 		c.Opt("reload", &p.Reload)
 		c.Opt("packages", &p.Packages)
 		c.Opt("user", &p.User)
+		c.Flag("image", &p.Image, omitempty)
+		c.Opt("startAfter", &p.StartAfter)
 		if !c.Reading {
 			return
 		}

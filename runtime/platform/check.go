@@ -81,7 +81,7 @@ func (r Registry) CheckTargets(targets []template.Target, env func(string) (stri
 				n.Problem, n.Fix = "the variable "+r.Name+" is not set", "export "+r.Name+"=..., then restart roboconf"
 			}
 		}
-		if p := r.ForTarget(properties); HandlerOf(properties) != modelHandler || p.Open == nil {
+		if p := r.ForTarget(properties); HandlerOf(properties) != template.DockerHandler || p.Open == nil {
 			n.Problem = "unsupported handler: " + HandlerOf(properties)
 			n.Fix = "on this host, containers or processes replace these machines"
 		} else {

@@ -17,7 +17,6 @@ import (
 // A model describes its machines with the target that creates them as containers. Every platform takes from it what it
 // can provide.
 const (
-	modelHandler = "docker"
 	// EndpointKey is the property with the address of a container engine. Only the target of an environment can set it.
 	EndpointKey = "docker.endpoint"
 	// VariablePrefix begins the keys that set an environment variable of a machine, which recipes inherit.
@@ -54,31 +53,14 @@ func Variables(own map[string]string, recipes string) map[string]string {
 	return variables
 }
 
-// ModelTarget returns the target with which a model describes the machines of a component; the zero value for none.
-func ModelTarget(targets []template.Target, component string) (found template.Target) {
-	for _, t := range targets {
-		describes := t.Component == component && HandlerOf(t.Properties()) == modelHandler
-		if describes && (found.Component == "" || t.Default) {
-			found = t
-		}
-	}
-	return found
-}
-
-// ModelProperties returns the properties of ModelTarget. The packages of the recipes that such a machine may get are
+// ModelProperties returns the properties of template.DockerTarget. The packages of the recipes that such a machine may get are
 // added to those of its image, so that machines which rules add have them too.
 func ModelProperties(g *model.Graph, targets []template.Target, component string) map[string]string {
-	properties := model.WithDockerNames(ModelTarget(targets, component).Properties())
+	properties := model.WithDockerNames(template.DockerTarget(targets, component).Properties())
 	properties[declaredKey] = properties[model.DockerPackages]
 	var packages []string
-	seen := []*model.Component{g.Component(component)}
-	for i := 0; i < len(seen) && seen[0] != nil; i++ {
-		for _, child := range g.Children(seen[i]) {
-			if !g.IsMachine(child) && !slices.Contains(seen, child) {
-				seen = append(seen, child)
-				packages = append(packages, strings.Fields(g.Policy(child.Name).Packages)...)
-			}
-		}
+	for _, c := range g.Software(g.Component(component)) {
+		packages = append(packages, strings.Fields(g.Policy(c.Name).Packages)...)
 	}
 	if len(packages) == 0 {
 		return properties
@@ -126,7 +108,7 @@ func ModelMachines(t *template.Template) iter.Seq[manager.Machine] {
 func Described(
 	g *model.Graph, m manager.Machine, targets []template.Target,
 ) (properties map[string]string, where func(string) string) {
-	t := ModelTarget(targets, m.Component)
+	t := template.DockerTarget(targets, m.Component)
 	properties = ModelKeys(ModelProperties(g, targets, m.Component))
 	maps.Copy(properties, ModelKeys(m.Properties))
 	return properties, func(key string) string {

@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 )
 
@@ -44,6 +45,8 @@ type Template struct {
 	// Targets are the target definitions in the folders of its machines. They stay in the copy, so that they are
 	// found again after a crash.
 	Targets []Target
+	// Images are the settings of the components that are container images, by component; see WithImages.
+	Images map[string]*image.Spec
 	// Findings are the warnings and hints of the checks when it was loaded.
 	Findings []diag.Problem
 	// Notes say, for plans, where App differs from the files because of an environment.
@@ -147,7 +150,7 @@ func read(dir string, refuses func(diag.Problem) bool) (*Template, error) {
 
 func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Problem) (*Template, error) {
 	d := result.App.Descriptor
-	t := &Template{ID: ID{d.Name, d.Version}, Dir: dir, App: result.App, Findings: problems}
+	t := &Template{ID: ID{d.Name, d.Version}, Dir: dir, App: result.App, Images: result.Images, Findings: problems}
 	if !model.IsAppName(d.Name) || strings.ContainsAny(d.Version, "/\\\x00") || strings.HasPrefix(d.Name, ".") {
 		return nil, fmt.Errorf("load %s: %q cannot be a template's name with version %q", dir, d.Name, d.Version)
 	}

@@ -36,6 +36,20 @@ func (t Target) Properties() map[string]string {
 	return set
 }
 
+// DockerHandler is the handler of the targets with which a model describes its machines.
+const DockerHandler = "docker"
+
+// DockerTarget returns the target with which a model describes the machines of a component; the zero value for none.
+func DockerTarget(targets []Target, component string) (found Target) {
+	for _, t := range targets {
+		describes := t.Component == component && strings.EqualFold(strings.TrimSpace(t.Properties()["handler"]), DockerHandler)
+		if describes && (found.Component == "" || t.Default) {
+			found = t
+		}
+	}
+	return found
+}
+
 // Targets returns the target definitions of an application, sorted by file. The error names an invalid one.
 func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 	fsys, err := load.Model(fsys)

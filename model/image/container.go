@@ -1,0 +1,106 @@
+package image
+
+import (
+	"errors"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+)
+
+// VolumeKind says where the files of a Volume are.
+type VolumeKind uint8
+
+// The kinds of volumes.
+const (
+	Anonymous VolumeKind = iota // in a volume of its machine, which is filled from the image
+	Named                       // in a volume that the components of the application share
+	Bind                        // on the host
+)
+
+// Volume is an item of KeyVolumes.
+type Volume struct {
+	Kind VolumeKind
+	// Source is the name of a Named volume, or the path of a Bind, which may be relative to the project or begin with ~.
+	Source, Target string
+	ReadOnly       bool
+	NoCopy         bool // a new volume is not filled from the image
+}
+
+var (
+	errVolume = errors.New("is not [SOURCE:]FOLDER[:OPTIONS]")
+	errPorts  = errors.New("is not [ADDRESS:]HOST:CONTAINER[/PROTOCOL]")
+	// volumeName matches the names that engines accept.
+	volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
+	// volumeOptions are those of the Compose specification (services, volumes, short syntax) and of docker run.
+	volumeOptions = strings.Fields("ro rw z Z nocopy cached delegated consistent shared rshared slave rslave private rprivate")
+)
+
+// ParseVolume parses the short syntax of a volume in Compose. A source that begins with / . or ~ is a path.
+func ParseVolume(text string) (Volume, error) {
+	parts := strings.Split(text, ":")
+	v := Volume{Target: parts[0]}
+	if len(parts) > 1 {
+		v = Volume{Kind: Named, Source: parts[0], Target: parts[1]}
+	}
+	if v.Source != "" && strings.ContainsAny(v.Source[:1], "/.~") {
+		v.Kind = Bind
+	}
+	if len(parts) > 3 || !path.IsAbs(v.Target) || v.Kind == Named && !volumeName.MatchString(v.Source) {
+		return Volume{}, errVolume
+	}
+	if v.Target = path.Clean(v.Target); v.Target == "/" {
+		return Volume{}, errVolume
+	}
+	if len(parts) == 3 {
+		for option := range strings.SplitSeq(parts[2], ",") {
+			if !slices.Contains(volumeOptions, option) {
+				return Volume{}, errVolume
+			}
+			v.ReadOnly, v.NoCopy = v.ReadOnly || option == "ro", v.NoCopy || option == "nocopy"
+		}
+	}
+	return v, nil
+}
+
+// mostPorts limits a range, because an engine starts a process for each published port.
+const mostPorts = 1000
+
+// ParsePorts parses the short syntax of ports in Compose. It returns items of machine.ports, one for each port of the
+// container.
+func ParsePorts(text string) (items []string, err error) {
+	text, protocol, _ := strings.Cut(text, "/")
+	before, inner := cutLast(text)
+	address, host := cutLast(before)
+	first, last, ok := model.ParsePortRange(inner)
+	hostFirst, hostLast, hostOK := model.ParsePortRange(host)
+	if host == "" {
+		host, hostOK = "0", true
+	}
+	if !ok || !hostOK || last-first >= mostPorts || last > first && hostFirst != 0 && hostLast-hostFirst != last-first {
+		return nil, errPorts
+	}
+	for n := range int(last-first) + 1 {
+		if last > first && hostFirst != 0 {
+			host = strconv.Itoa(int(hostFirst) + n)
+		}
+		item := strings.TrimPrefix(address+":"+host+":"+strconv.Itoa(int(first)+n), ":")
+		if protocol != "" {
+			item += "/" + protocol
+		}
+		if _, err := model.ParsePublishedPort(item); err != nil {
+			return nil, errPorts
+		}
+		items = append(items, item)
+	}
+	return items, nil
+}
+
+// cutLast cuts a text at its last colon. after is the whole text if there is none.
+func cutLast(text string) (before, after string) {
+	at := strings.LastIndexByte(text, ':')
+	return text[:max(at, 0)], text[at+1:]
+}

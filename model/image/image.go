@@ -1,0 +1,140 @@
+// Package image reads the keys of recipe.properties that make a component a container image.
+//
+// The keys mean what those of a Compose service mean. Values are kept as written: ${NAME} stands for a variable of the
+// shell or of .env, and $$ for a dollar sign. Package build replaces them when a plan is made.
+package image
+
+import (
+	"encoding/json"
+	"strings"
+
+	"github.com/roboconf/workbench/model/properties"
+)
+
+// The keys that name the image. Those that end with a dot are followed by a name.
+const (
+	KeyImage        = "image"
+	KeyBuild        = "build"
+	KeyDockerfile   = "build.dockerfile"
+	KeyTarget       = "build.target"
+	KeyBuildNetwork = "build.network"
+	KeyBuildAfter   = "build.after"
+	KeyBuildPass    = "build.pass"
+	KeyBuildArg     = "build.arg."
+	KeyBuildSecret  = "build.secret."
+	KeyBuildContext = "build.context."
+	KeyPlatform     = "platform"
+)
+
+// The keys of the program.
+const (
+	KeyEntrypoint          = "entrypoint"
+	KeyCommand             = "command"
+	KeyWorkdir             = "workdir"
+	KeyUser                = "user"
+	KeyEnv                 = "env."
+	KeyEnvFiles            = "env-files"
+	KeyEnvPass             = "env-pass"
+	KeyStopSignal          = "stop-signal"
+	KeyTTY                 = "tty"
+	KeyStdin               = "stdin"
+	KeyHealth              = "health"
+	KeyHealthInterval      = "health.interval"
+	KeyHealthTimeout       = "health.timeout"
+	KeyHealthRetries       = "health.retries"
+	KeyHealthStartPeriod   = "health.start-period"
+	KeyHealthStartInterval = "health.start-interval"
+	KeyFile                = "file."
+	KeyFileOwner           = "file-owner."
+	KeyFileMode            = "file-mode."
+	KeyStartAfter          = "start-after"
+	KeyRestart             = "restart"
+)
+
+// The keys of the container.
+const (
+	KeyPorts    = "ports"
+	KeyVolumes  = "volumes"
+	KeyHostname = "hostname"
+	KeyAliases  = "aliases"
+	KeyLabel    = "label."
+	KeyOption   = "option."
+)
+
+// Values with a meaning of their own.
+const (
+	// RestartAlways is the value of KeyRestart for a program that is started again after exit code 0 too.
+	RestartAlways = "always"
+	// NoHealth is the value of KeyHealth that turns the check of the image off.
+	NoHealth = "none"
+
+	// The values of KeyFile and KeyBuildSecret begin with one of these.
+	FromFile     = "file:"
+	FromVariable = "env:"
+	FromText     = "text:"
+	// FromComponent begins a value of KeyBuildContext that stands for the image of another component.
+	FromComponent = "component:"
+	// The items of KeyEnvFiles may begin with these, in this order.
+	Optional = "optional:"
+	Raw      = "raw:"
+)
+
+// Spec has the settings of a component that is an image.
+type Spec struct {
+	// File is the recipe.properties that has them, relative to the application.
+	File string
+	// Values are all valid values of that file, by key.
+	Values map[string]string
+	// Lines has the line of each key, from 1.
+	Lines map[string]int
+}
+
+// SpecOf returns the settings in a file; nil if it names no image.
+func SpecOf(file string, v *properties.Values) *Spec {
+	if v.Valid(KeyImage) == "" && v.Valid(KeyBuild) == "" {
+		return nil
+	}
+	s := &Spec{File: file, Values: map[string]string{}, Lines: map[string]int{}}
+	text := v.File.Text()
+	line, counted := 1, 0
+	for _, e := range v.File.Entries {
+		line, counted = line+strings.Count(text[counted:e.KeySpan.Start], "\n"), e.KeySpan.Start
+		if !v.Wrong(e.Key) {
+			s.Values[e.Key], s.Lines[e.Key] = v.Valid(e.Key), line
+		}
+	}
+	return s
+}
+
+// Family returns the values of the keys with a prefix, such as KeyEnv, by the rest of their key.
+func (s *Spec) Family(prefix string) map[string]string {
+	found := map[string]string{}
+	for key, value := range s.Values {
+		if name, is := strings.CutPrefix(key, prefix); is && name != "" {
+			found[name] = value
+		}
+	}
+	return found
+}
+
+// List returns the items of a key, see Items.
+func (s *Spec) List(key string) []string { return Items(s.Values[key]) }
+
+// Items splits a list: a JSON array of strings, or items that are separated by commas.
+func Items(value string) []string {
+	if list, is := Array(value); is {
+		return list
+	}
+	var list []string
+	for item := range strings.SplitSeq(value, ",") {
+		if item = strings.TrimSpace(item); item != "" {
+			list = append(list, item)
+		}
+	}
+	return list
+}
+
+// Array parses a JSON array of strings, the form that a Dockerfile has for a command without a shell.
+func Array(value string) (list []string, is bool) {
+	return list, strings.HasPrefix(value, "[") && json.Unmarshal([]byte(value), &list) == nil
+}

@@ -1,0 +1,127 @@
+package template
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// Where a release or an upload has its Lock, and the format of that file.
+const (
+	LockFile   = ".roboconf/images.json"
+	LockFormat = 1
+)
+
+// Lock is the result of a build: the machines that the images of an application need. It has no secret in clear.
+type Lock struct {
+	Format     int               `json:"format"`
+	Components map[string]Locked `json:"components"`
+	Notes      []string          `json:"notes,omitempty"` // lines for the plan
+}
+
+// Locked describes the machine of one component.
+type Locked struct {
+	Recipe     string            `json:"recipe"` // see SpecDigest
+	Properties map[string]string `json:"properties"`
+}
+
+// SpecDigest identifies the settings that a Locked was made from.
+func SpecDigest(s *image.Spec) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", s.Values)))
+}
+
+// UsedImages returns the components that are images and have an instance, sorted.
+func (t *Template) UsedImages() (components []string) {
+	for _, i := range model.Walk(t.App.Instances) {
+		if t.Images[i.Component] != nil {
+			components = append(components, i.Component)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(components)))
+}
+
+// Unbuilt returns the UsedImages that a lock lacks, or has with other settings.
+func (t *Template) Unbuilt(l Lock) []string {
+	return slices.DeleteFunc(t.UsedImages(), func(c string) bool { return l.Components[c].Recipe == SpecDigest(t.Images[c]) })
+}
+
+// WithImages returns a template whose machines have the properties of the images on them. They go into the target of a
+// machine component that can hold only one image, so that the copies which rules make have them too. Otherwise they
+// go into the data of each machine.
+func (t *Template) WithImages(l Lock) *Template {
+	with, app := *t, *t.App
+	with.App, with.Targets, with.Notes = &app, slices.Clone(t.Targets), slices.Concat(t.Notes, l.Notes)
+	g, inTarget := app.Graph, map[string]bool{}
+	for _, c := range g.Components() {
+		if held := imagesOn(g, c); g.IsMachine(c) && len(held) == 1 && l.Components[held[0]].Properties != nil {
+			with.addToTarget(c.Name, l.Components[held[0]].Properties)
+			inTarget[c.Name] = true
+		}
+	}
+	app.Instances = slices.Clone(app.Instances)
+	for k, root := range app.Instances {
+		if inTarget[root.Component] {
+			continue
+		}
+		machine := *root
+		for _, i := range model.Walk(root.Children) {
+			if locked := l.Components[i.Component]; t.Images[i.Component] != nil {
+				machine.Data = merged(machine.Data, DockerTarget(t.Targets, root.Component).Properties(), locked.Properties)
+				app.Instances[k] = &machine
+			}
+		}
+	}
+	return &with
+}
+
+// imagesOn returns the images that the graph allows on a machine.
+func imagesOn(g *model.Graph, machine *model.Component) (names []string) {
+	for _, c := range g.Software(machine) {
+		if g.Policy(c.Name).Image {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
+
+// addToTarget adds properties to the DockerTarget of a component. It creates one if there is none.
+func (t *Template) addToTarget(component string, properties map[string]string) {
+	target := DockerTarget(t.Targets, component)
+	at := slices.Index(t.Targets, target)
+	if at < 0 {
+		at, target = len(t.Targets), Target{ID: component, Component: component, Text: "handler = " + DockerHandler}
+		t.Targets = append(t.Targets, target)
+	}
+	own := target.Properties()
+	delete(own, "id")
+	all := merged(own, nil, properties)
+	var text strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		text.WriteString(javaprops.Encode(key, all[key], ""))
+	}
+	t.Targets[at].Text = text.String()
+}
+
+// merged returns the properties of a machine with those of an image. Their lists are joined with those of the machine,
+// or else with the inherited ones.
+func merged(machine, inherited, ofImage map[string]string) map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, model.WithDockerNames(machine))
+	for key, value := range ofImage {
+		if key == model.DockerPorts || key == model.DockerVolumes || key == model.DockerAliases {
+			before, own := all[key]
+			if !own {
+				before = model.WithDockerNames(inherited)[key]
+			}
+			value = strings.Join(append(image.Items(before), value), ", ")
+		}
+		all[key] = value
+	}
+	return all
+}
