@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -28,9 +29,13 @@ const (
 
 // releases are the folders of the data of released versions, by commit.
 var releases = map[string]string{
-	"8edc737": "../../testdata/released",
-	"7c6d33f": "../../testdata/released/7c6d33f",
+	"8edc737":  "../../testdata/released",
+	"7c6d33f":  "../../testdata/released/7c6d33f",
+	"dc3502be": "../../testdata/released/dc3502be",
 }
+
+// upEvents are the numbers of events in up.trace where they are not 8, by folder.
+var upEvents = map[string]string{releases["dc3502be"]: "9"}
 
 // eachRelease runs a test with the data of each released version.
 func eachRelease(t *testing.T, test func(t *testing.T, released string)) {
@@ -48,7 +53,17 @@ func TestReleased(t *testing.T) {
 
 // TestReleasedEnvironment runs the scripts for what is new in 7c6d33f. They begin with a deployment in an environment.
 func TestReleasedEnvironment(t *testing.T) {
-	testscript.Run(t, releasedScripts(t, "testdata/released/7c6d33f", releases["7c6d33f"], "pushed"))
+	for _, commit := range []string{"7c6d33f", "dc3502be"} {
+		t.Run(commit, func(t *testing.T) {
+			testscript.Run(t, releasedScripts(t, "testdata/released/7c6d33f", releases[commit], "pushed"))
+		})
+	}
+}
+
+// TestReleasedServices runs the scripts for what is new in dc3502be. They begin with a deployment that has a service,
+// a generated password, two releases and a token.
+func TestReleasedServices(t *testing.T) {
+	testscript.Run(t, releasedScripts(t, "testdata/released/dc3502be", releases["dc3502be"], "served"))
 }
 
 // releasedScripts returns the parameters for scripts that begin with a copy of the folder home of a released version.
@@ -61,6 +76,7 @@ func releasedScripts(t *testing.T, dir, released, home string) testscript.Params
 		e.T().(testing.TB).Cleanup(alone.Unlock) // after the removal of what the script left
 		files, err := filepath.Abs(released)
 		e.Setenv("RELEASED", files)
+		e.Setenv("UP_EVENTS", cmp.Or(upEvents[released], "8"))
 		e.Setenv("DOCKER_HOST", noEngine)
 		e.Setenv("XDG_CONFIG_HOME", filepath.Join(e.WorkDir, "config"))
 		e.Setenv("XDG_DATA_HOME", filepath.Join(e.WorkDir, "data"))

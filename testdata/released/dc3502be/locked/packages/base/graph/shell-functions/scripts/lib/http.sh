@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# Functions for both sides of the facet http-backend. They need base.sh.
+
+# check_health asks the instance for its path health as a balancer does, and fails unless the answer is good.
+check_health() {
+	local name status
+	require health '/[[:graph:]]*' 'a path without blanks, such as /health'
+	read -r name _ <<<"${host//[,*]/ }" # applications such as Django refuse names that are not theirs
+	{ exec 3<>"/dev/tcp/$ip/$port"; } 2>/dev/null || fail "nothing listens on $ip:$port; listen on 0.0.0.0 and \$PORT"
+	printf 'GET %s HTTP/1.0\r\nHost: %s\r\n\r\n' "$health" "${name:-localhost}" >&3
+	read -r _ status _ <&3 || fail "GET $health: no answer"
+	timeout 1 cat <&3 >/dev/null || true # a server logs an error if its client leaves early
+
+	# Many applications have no page at /, so any answer but an error of the server counts there.
+	[[ $status == [23]* || $health == / && $status == 4* ]] || fail "GET $health: status $status"
+}
+
+# each_backend FUNCTION calls FUNCTION PATH ADDRESS WEIGHT HEALTH HOST... for each import of http-backend. A host is a
+# name in lower case, or * for any. It names and skips an import whose values could break a configuration.
+each_backend() {
+	local i key variable path ip port weight health host word words hosts name='[a-z0-9][a-z0-9_-]{0,62}'
+	for ((i = 0; i < http_backend_size; i++)); do
+		# No process is started here, because each change of a backend reads all of them.
+		for key in path ip port weight health host; do
+			variable=http_backend_${i}_${key/path/name}
+			printf -v $key %s "${!variable-}"
+		done
+		read -rd '' -a words <<<"${host//,/ }" || true # at the end of the input
+		hosts=()
+		for word in "${words[@],,}"; do
+			[[ " ${hosts[*]} " == *" $word "* ]] || hosts+=("$word")
+		done
+		if [[ $ip =~ ^[A-Za-z0-9.:-]+$ && $port =~ ^[1-9][0-9]{0,4}$ && $port -le 65535 &&
+			$weight =~ ^(0|[1-9][0-9]?|100)$ && $health =~ ^/[A-Za-z0-9/._~?=\&%:+,@-]*$ &&
+			"${hosts[*]:-*} " =~ ^((\*|$name(\.$name){0,6})\ )+$ ]]; then
+			if [[ $ip == *:* ]]; then ip=[$ip]; fi
+			"$1" "$path" "$ip:$port" "$weight" "$health" "${hosts[@]:-*}"
+		else
+			echo "$path gets no requests: it needs a port, host names, a health such as /health, and a weight up to 100" >&2
+		fi
+	done
+}
