@@ -158,7 +158,6 @@ func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem)
 func imagePolicyOf(v *properties.Values, run string) model.Policy {
 	p := policyOf(v, cmp.Or(run, model.RunImage))
 	p.Image, p.User = true, ""
-	p.StartAfter = strings.Join(slices.Sorted(slices.Values(items(v.Valid(image.KeyStartAfter)))), " ")
 	if v.Valid(KeyRestart) == image.RestartAlways {
 		p.Retries = model.Unlimited
 	}
@@ -242,6 +241,14 @@ func (l *loader) policies() map[string]model.Policy {
 			return l.recipeFolder(c) != folder || g.IsMachine(c)
 		})
 		l.applySettings(policies, folder, []string{path.Join(graphDir, folder, RecipeFile)}, users)
+	}
+	for _, importer := range slices.Sorted(maps.Keys(l.Images)) {
+		for _, exporter := range l.Images[importer].List(image.KeyStartAfter) {
+			if p := policies[exporter]; p.Image && p.Service() {
+				p.EarlyFor = strings.TrimSpace(p.EarlyFor + " " + importer)
+				policies[exporter] = p
+			}
+		}
 	}
 	return policies
 }

@@ -95,6 +95,8 @@ func (a *Agent) startResult(w awaited) *message.RequestResult {
 		if then := f.Again(a.now); then != "" {
 			r.Reason += "; " + then
 		}
+	case in.process == processUnready:
+		r.Outcome, r.Reason = message.Failed, w.Path+" runs, but is not ready"
 	case in.state.Waits(), in.resumes:
 		r.Reason = w.Path + " waits for its parent or its imports"
 	default:

@@ -162,7 +162,7 @@ func (a *Agent) react(i int32, n *news, change message.Import, why message.Why) 
 		}
 		in.owed = c
 		a.run(i, lifecycle.Update, c)
-	case n.lost:
+	case n.lost && !a.policy(i).Image: // the imports of an image only order its start
 		a.stop(i, why)
 	}
 }

@@ -63,6 +63,10 @@ func (a *Agent) withdrawUnstarted() {
 	for _, i := range a.order {
 		switch a.insts[i].state {
 		case lifecycle.DeployedStarted, lifecycle.Stopping, lifecycle.Undeploying:
+		case lifecycle.Starting:
+			if a.policy(i).EarlyFor == "" {
+				a.withdraw(i)
+			}
 		default:
 			a.withdraw(i)
 		}

@@ -111,7 +111,7 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 // forgetCrashes clears the failures of processes in a tree that is requested to stop, because none is expected to run.
 func (a *Agent) forgetCrashes(i int32) {
 	in := &a.insts[i]
-	if in.failedIn(lifecycle.Crashed, lifecycle.Unready) {
+	if in.failedIn(lifecycle.Crashed, lifecycle.Unready, lifecycle.Finished) {
 		if in.problem = nil; in.state == lifecycle.DeployedStopped {
 			a.notify(i, onRequest)
 		}
@@ -298,7 +298,7 @@ func (a *Agent) stop(i int32, why message.Why) {
 
 // beginStop announces the stop of an instance.
 func (a *Agent) beginStop(i int32, why message.Why) {
-	if in := &a.insts[i]; in.failedIn(lifecycle.Unready) {
+	if in := &a.insts[i]; in.failedIn(lifecycle.Unready, lifecycle.Finished) {
 		in.problem = nil
 	}
 	a.move(i, lifecycle.Stopping, why)

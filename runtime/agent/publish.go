@@ -88,12 +88,12 @@ func (a *Agent) address() string {
 func (a *Agent) publish(i int32, only string) {
 	a.computeExports(i)
 	in := &a.insts[i]
-	switch {
+	switch groups := a.currentGroups(i); {
 	case in.keepsExports: // the values of its next run count only when that has succeeded
-	case len(in.groups) == 0 || !in.live && (a.hidden(i) || a.stopsSoon(i)):
+	case len(groups) == 0 || !in.live && (a.hidden(i) || a.stopsSoon(i)):
 		return
-	case !in.live || !sameGroups(in.sent, in.groups):
-		a.renew(in)
+	case !in.live || !sameGroups(in.sent, groups):
+		a.renew(in, groups)
 	}
 	for _, p := range in.sent {
 		if only == "" || p.add.Prefix == only {
@@ -102,13 +102,29 @@ func (a *Agent) publish(i int32, only string) {
 	}
 }
 
+// currentGroups returns the publications of an instance. While it starts, they are only for the components that do not
+// wait until it is ready.
+func (a *Agent) currentGroups(i int32) (groups []group) {
+	in, early := &a.insts[i], a.policy(i).EarlyFor
+	if in.state != lifecycle.Starting || early == "" {
+		return in.groups
+	}
+	for _, g := range in.groups {
+		if g.consumers == nil && !g.external {
+			g.consumers = strings.Fields(early)
+			groups = append(groups, g)
+		}
+	}
+	return groups
+}
+
 // renew creates a new publication with the next sequence number.
-func (a *Agent) renew(in *instance) {
+func (a *Agent) renew(in *instance, groups []group) {
 	a.dirty = true
 	in.live = true
 	in.pubSeq++
-	in.sent = make([]publication, len(in.groups))
-	for k, g := range in.groups {
+	in.sent = make([]publication, len(groups))
+	for k, g := range groups {
 		in.sent[k] = publication{external: g.external, add: &message.ImportAdd{
 			App: a.cfg.App, Prefix: g.prefix, Path: in.path, Vars: g.vars, Gen: a.gen, Seq: in.pubSeq, For: g.consumers,
 		}}
@@ -160,7 +176,9 @@ func (a *Agent) renewKept(i int32) {
 }
 
 // publishes reports whether importers can get the exports of an instance, unless it is drained.
-func (in *instance) publishes() bool { return in.state == lifecycle.DeployedStarted || in.keepsExports }
+func (in *instance) publishes() bool {
+	return in.state == lifecycle.DeployedStarted || in.keepsExports || in.state == lifecycle.Starting && in.live
+}
 
 func (a *Agent) withdrawAll(i int32, published []publication) {
 	a.dirty = true

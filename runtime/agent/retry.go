@@ -14,11 +14,15 @@ const (
 	// persistentAfter is how long a service fails until callers stop waiting for it. With the default pauses, that is
 	// its sixth failure.
 	persistentAfter = 7 * time.Second
+	// The program of an image may fail until its database has started, so its pauses stay short for a while.
+	maxImagePause = 4 * time.Second
+	imageStartup  = 2 * time.Minute
 )
 
 // done reports whether an instance is a job that has succeeded. Changes of its imports are then ignored.
 func (a *Agent) done(i int32) bool {
-	return a.insts[i].state == lifecycle.DeployedStarted && a.policy(i).Job
+	in := &a.insts[i]
+	return in.state == lifecycle.DeployedStarted && (a.policy(i).Job || in.failedIn(lifecycle.Finished))
 }
 
 // scheduleRetry counts the last failure of an instance, and schedules the next try if it is wanted and one is left. It
@@ -38,6 +42,9 @@ func (a *Agent) scheduleRetry(i int32, wanted bool) string {
 		}
 		wait = min(wait, max(p.Delay, maxServicePause))
 		f.Persistent = f.Most == 0 && a.now.Sub(in.failing) >= persistentAfter
+		if p.Image && a.now.Sub(in.failing) < imageStartup {
+			wait = min(wait, max(p.Delay, maxImagePause))
+		}
 	}
 	in.retry = time.Time{}
 	if in.fails <= p.Retries && wanted {

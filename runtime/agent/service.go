@@ -56,6 +56,12 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	switch {
 	case e.State == ServiceReady && in.process != processReady:
 		a.serviceReady(i)
+	case e.State == ServiceFinished:
+		a.serviceFinished(i)
+	case e.State == ServiceUnready && in.process == processStarting && a.policy(i).Image:
+		// It goes on, because an interrupted first start of a database leaves data that count as initialised.
+		in.process, in.problem, a.dirty = processUnready, a.serviceFailure(lifecycle.Unready, e), true
+		a.notify(i, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message})
 	case e.State == ServiceExited, e.State == ServiceUnready && in.process == processStarting:
 		a.serviceFailed(i, e)
 	case e.State == ServiceUnready && in.process == processReady:
@@ -78,9 +84,26 @@ func (a *Agent) serviceReady(i int32) {
 	if in.failedIn(lifecycle.Start.String(), lifecycle.Update.String(), lifecycle.Crashed, lifecycle.Unready) {
 		in.problem = nil
 	}
-	in.process, in.tried = processReady, false
-	a.move(i, lifecycle.DeployedStarted, message.Why{Kind: message.WhyReady})
-	a.listen(i)
+	in.process = processReady
+	a.serve(i, message.Why{Kind: message.WhyReady})
+}
+
+// serviceFinished handles the expected end of a program. Its instance is then like a job that has succeeded.
+func (a *Agent) serviceFinished(i int32) {
+	in := &a.insts[i]
+	in.process, in.missed = noProcess, nil
+	in.problem = &lifecycle.Failure{Time: a.now, Operation: lifecycle.Finished, Message: "exit 0"}
+	a.serve(i, message.Why{Kind: message.WhyFinished})
+}
+
+// serve makes a service started, and publishes its exports.
+func (a *Agent) serve(i int32, why message.Why) {
+	in := &a.insts[i]
+	in.tried = false
+	a.move(i, lifecycle.DeployedStarted, why)
+	if a.listen(i); in.live { // so far only for those that do not wait until it is ready
+		a.publish(i, "")
+	}
 	a.publishBelow(i) // children are still started if it was unready only during another recipe
 	a.needFollowUp(i)
 }

@@ -16,9 +16,10 @@ type ServiceState uint8
 
 // The states of a service.
 const (
-	ServiceReady   ServiceState = iota + 1 // its check succeeded, for the first time or after ServiceUnready
-	ServiceUnready                         // it runs, but three checks in a row failed, or none succeeded within timeout.start
-	ServiceExited                          // it has ended, and none of its processes is left
+	ServiceReady    ServiceState = iota + 1 // its check succeeded, for the first time or after ServiceUnready
+	ServiceUnready                          // it runs, but three checks in a row failed, or none succeeded within timeout.start
+	ServiceExited                           // it has ended, and none of its processes is left
+	ServiceFinished                         // the same, but it is the program of an image that was expected to end
 )
 
 // ServiceChanged is an event: the process of a service changed without a request.

@@ -331,6 +331,10 @@ func (a *Agent) ended(e Ended) {
 	switch {
 	case r.op == lifecycle.Start && !e.Failed() && in.process == processStarting:
 		a.dirty = true // ServiceChanged follows
+		if a.policy(r.inst).EarlyFor != "" {
+			a.listen(r.inst)
+			a.publish(r.inst, "")
+		}
 	case r.superseded != notSuperseded && e.Failed() && r.op < lifecycle.Stop && r.upgrade == message.UpToDate:
 		a.superseded(r)
 	default:

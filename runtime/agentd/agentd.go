@@ -76,6 +76,10 @@ type Config struct {
 	DeleteAnywhere bool
 	// Environ is the environment of recipes, as "KEY=value" (PL-35). When nil, it is OwnEnviron.
 	Environ []string
+	// Programs, Peers and Console are for a machine that runs an image, see service.Options.
+	Programs map[string]string
+	Peers    []string
+	Console  string
 	// Secrets are masked in the output of recipes (PL-72).
 	Secrets []string
 	RunAs   map[string]string // the user that runs the recipes of an installer, by installer in lower case (PL-73)
@@ -244,6 +248,7 @@ func (h *effectHandler) supervisor() plugin.Supervisor {
 	return service.New(service.Options{
 		Dir: c.Dir, Boot: c.BootID, Address: c.Address, Mark: procmark.Machine(cmp.Or(c.Machine, c.Dir)),
 		SharedHost: c.SharedHost, Post: h.loop.Post,
+		Programs: c.Programs, Environ: c.Environ, Peers: c.Peers, Console: c.Console,
 		Online: func() bool { return h.online.Load() && !h.blocked.Load() && !h.full.Load() },
 	})
 }

@@ -193,6 +193,10 @@ const (
 	Unready = "ready" // its process runs, but does not pass its check
 )
 
+// Finished is the operation of a Failure that is none: the program of an image has ended as expected. Its instance
+// stays started like a job. Only agents and the manager see it.
+const Finished = "finish"
+
 // Cause is what the output of a recipe or of a service tells about its failure.
 type Cause struct {
 	Output string `json:"output,omitempty"` // the last line that is not empty, with secrets masked

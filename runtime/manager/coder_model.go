@@ -63,7 +63,7 @@ func (c *coder) policy(p *model.Policy) {
 	}
 	if c.format >= 10 {
 		c.flags(&p.Image)
-		c.text(&p.StartAfter)
+		c.text(&p.EarlyFor)
 	}
 }
 

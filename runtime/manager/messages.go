@@ -239,7 +239,8 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 		n.goal = b.Status
 	}
 	m.do(Changed{
-		App: a.name, Path: n.path, From: from, To: b.Status, Why: b.Why, Failure: b.Problem, ID: m.corr, Said: m.cause.Time,
+		App: a.name, Path: n.path, From: from, To: b.Status, Why: b.Why, Failure: realFailure(b.Problem), ID: m.corr,
+		Said: m.cause.Time,
 	})
 	if b.Status == lifecycle.NotDeployed && from != b.Status {
 		m.executeRemovals(a, i)

@@ -105,9 +105,12 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	n := &a.nodes[i]
 	s := Status{
 		Path: n.path, Component: n.decl.Component, Machine: n.machine, State: n.state, Since: n.since,
-		Imports: n.imports, Failure: n.failure, Dying: n.dying,
+		Imports: n.imports, Dying: n.dying,
 		Job: a.graph.Policy(n.decl.Component).Job, Restarting: a.restarting(i), Outdated: n.outdated,
 		Unknown: a.unheard(n.host), Crashes: int(n.crashes), CopyOf: n.copyOf, Draining: m.draining(a, i),
+	}
+	if s.Failure = realFailure(n.failure); s.Failure != n.failure {
+		s.Job = true
 	}
 	s.Version, s.Upgrade = a.upgradeOf(i)
 	s.Surge, s.Age, s.Weight = n.surge, a.age(i), n.weight
@@ -186,4 +189,12 @@ func (m *Manager) Waiting(name, path string) int {
 // UpdateFailed reports whether the instance runs, but could not apply the last change of its imports.
 func (s Status) UpdateFailed() bool {
 	return s.State == lifecycle.DeployedStarted && s.Failure != nil && s.Failure.Operation == lifecycle.Update.String()
+}
+
+// realFailure returns a failure, unless it only notes that a program has finished.
+func realFailure(f *lifecycle.Failure) *lifecycle.Failure {
+	if f != nil && f.Operation == lifecycle.Finished {
+		return nil
+	}
+	return f
 }

@@ -32,6 +32,7 @@ const (
 	WhyCrashed       WhyKind = "crashed"        // its service ended by itself, as Detail says
 	WhyUnready       WhyKind = "unready"        // its service fails its check, as Detail says
 	WhyReady         WhyKind = "ready"          // its service passes its check
+	WhyFinished      WhyKind = "finished"       // the program of its image has ended with exit code 0
 	WhyUpgrade       WhyKind = "upgrade"        // it got another version, by the Upgrade in Detail
 	WhyRetry         WhyKind = "retry"          // a failed start is tried again
 )
@@ -79,6 +80,8 @@ func (w Why) rare() string {
 		return "crashed: " + w.Detail
 	case WhyUnready:
 		return "not ready: " + w.Detail
+	case WhyFinished:
+		return "its program has ended with exit code 0"
 	case WhyUpgrade:
 		return "upgraded: " + w.Detail
 	case WhyReboot:

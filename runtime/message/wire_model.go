@@ -169,7 +169,7 @@ func (c *coder) policies(set *map[string]model.Policy) {
 		c.Opt("packages", &p.Packages)
 		c.Opt("user", &p.User)
 		c.Flag("image", &p.Image, omitempty)
-		c.Opt("startAfter", &p.StartAfter)
+		c.Opt("earlyFor", &p.EarlyFor)
 		if !c.Reading {
 			return
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -30,6 +31,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/file"
 	"github.com/roboconf/workbench/runtime/plugin/logger"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/plugin/puppet"
 	"github.com/roboconf/workbench/runtime/plugin/script"
 	"github.com/roboconf/workbench/runtime/target/userdata"
@@ -59,6 +61,9 @@ const usualConfig = "/etc/roboconf-agent/agent.properties"
 // Run runs the program until the context ends and the agent has drained (LC-105). It returns the exit code.
 func (p *Program) Run(ctx context.Context) int {
 	debug.SetGCPercent(25) // an agent needs 1 MiB; by default, it would grow to 4 MiB before garbage is collected
+	if pid1.Wanted() {
+		return pid1.Run()
+	}
 	args, err := p.arguments()
 	if err != nil {
 		fmt.Fprintln(p.Err, "roboconf-agent:", err)
@@ -351,6 +356,7 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	}
 	c.Level, c.Log = level, slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: level}))
 	c.Environ = slices.DeleteFunc(slices.Clone(p.Environ), func(s string) bool { return strings.HasPrefix(s, agentd.Prefix) })
+	takeImages(&c)
 	c.Secrets = secretenv.Secrets(p.Environ)
 	if s := r.data.Broker.Password; s != "" {
 		c.Secrets = append(c.Secrets, s)
@@ -377,6 +383,22 @@ func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 		c.Plugins, c.Any = nil, mock.New("any", mock.Options{File: r.values["simulation"], Log: c.Log})
 	}
 	return c, func() { _ = out.Close() }, nil
+}
+
+// takeImages moves the descriptions of images out of the environment, because it would become too large for recipes.
+func takeImages(c *agentd.Config) {
+	c.Programs = map[string]string{}
+	c.Environ = slices.DeleteFunc(c.Environ, func(v string) bool {
+		switch name, value, _ := strings.Cut(v, "="); {
+		case name == program.PeersVariable:
+			c.Peers = strings.FieldsFunc(value, func(r rune) bool { return r == ',' })
+		case strings.HasPrefix(name, program.VariablePrefix):
+			c.Programs[name], c.Console = value, pid1.Console
+		default:
+			return false
+		}
+		return true
+	})
 }
 
 // move stores the user data of this agent with the settings of another broker.

@@ -25,6 +25,9 @@ type Daemon struct {
 	release func()
 }
 
+// Success is the result of a daemon that has ended with exit code 0.
+var Success = plugin.Result{Error: "exit 0"}
+
 // unknownStatus is the result of a daemon whose exit status another process has taken.
 var unknownStatus = plugin.Result{Error: "ended with an unknown status"}
 

@@ -17,6 +17,9 @@ const VariablePrefix = "ROBOCONF_PROGRAM_"
 // Variable returns the variable of a machine that has the program of a component, see Encode.
 func Variable(component string) string { return fmt.Sprintf("%s%X", VariablePrefix, component) }
 
+// PeersVariable is the variable of a machine with the names of the machines that are created with it, separated by commas.
+const PeersVariable = "ROBOCONF_PEERS"
+
 // MaxEncoded limits the value of Variable, because Linux allows 128 KiB for one (MAX_ARG_STRLEN in execve(2)).
 const MaxEncoded = 120 << 10
 

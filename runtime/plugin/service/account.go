@@ -26,7 +26,7 @@ func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result 
 	if err := s.makeFolders(c); err != nil {
 		return failure(fmt.Errorf("create the folders of the instance: %w", err))
 	}
-	if p := c.View.Policy; !p.Service() && p.User == "" {
+	if p := c.View.Policy; !p.Service() && !p.Image && p.User == "" {
 		return plugin.Result{}
 	}
 	if err := s.share(c); err != nil {

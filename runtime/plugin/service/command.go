@@ -24,6 +24,7 @@ import (
 type command struct {
 	process.Command
 	call   *plugin.Call // without what belongs to one operation
+	image  *image       // nil unless its component is one
 	digest string       // of the variables of the instance and the rendered files
 }
 
@@ -46,7 +47,9 @@ func (s *Supervisor) command(of *plugin.Call) (command, error) {
 		want.Path, want.Args = filepath.Join(c.Dir, filepath.FromSlash(model.RunScript)), nil
 	}
 	env, err := environ.Of(c, c.Context)
-	want.Env = env.Vars
+	if want.Env = env.Vars; err == nil && c.View.Policy.Image {
+		err = s.imageOf(&want, env)
+	}
 	return want, err
 }
 
@@ -74,7 +77,7 @@ func inherited(c *plugin.Call) []string {
 // configure renders the templates of an instance, and returns the command of its service. A recipe without a service
 // may have a folder templates for its own use, so errors are only warnings then.
 func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
-	serves := c.View.Policy.Service()
+	serves := c.View.Policy.Service() || c.View.Policy.Image
 	if !serves && !strings.EqualFold(c.View.Installer, script.Name) {
 		return command{}, plugin.Result{}
 	}
@@ -97,8 +100,11 @@ func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
 		return want, r
 	}
 	own := *want.call
-	own.Environ = nil              // that of the agent differs for each of its processes
-	env, _ := environ.Of(&own, "") // it is a part of the valid one
+	own.Environ = nil                                             // that of the agent differs for each of its processes
+	env, _ := environ.Of(&own, "")                                // it is a part of the valid one
+	if want.image != nil && c.View.Policy.Run == model.RunImage { // it gets only the variables that it names
+		env.Vars = want.image.Environ(nil, "", env.Lookup)
+	}
 	fmt.Fprintf(sum, "%q", env.Vars)
 	want.digest = hex.EncodeToString(sum.Sum(nil))
 	return want, failure(want.writeContext())
@@ -123,11 +129,17 @@ func (want command) locate(r plugin.Result) plugin.Result {
 	if r.Cause.File == "" && want.call.View.Policy.Run == model.RunScript {
 		r.Cause.File = model.RunScript
 	}
+	if want.image != nil && want.call.View.Policy.Run == model.RunImage {
+		return r
+	}
 	return at(r, want.call, "run")
 }
 
 // folders returns those in which the output of the command may name files.
 func (want command) folders() cause.Folders {
+	if want.image != nil { // its working folder has no file of the recipe
+		return cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir}
+	}
 	return cause.Folders{Recipe: want.call.Dir, Config: want.call.ConfigDir, Work: want.Dir}
 }
 

@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -38,6 +39,8 @@ type record struct {
 	Grace   time.Duration `json:"grace"`
 	Began   time.Time     `json:"began"`
 	Ready   bool          `json:"ready,omitempty"` // it has been ready
+	// StopSignal is set for the program of an image.
+	StopSignal string `json:"stopSignal,omitempty"`
 	// Foreign are the inodes of the sockets that listened on its port before it began.
 	Foreign []string `json:"foreign,omitempty"`
 }
@@ -94,19 +97,30 @@ func (s *Supervisor) load(path string, want command) *service {
 		_ = v.removeRecord() // the next call tries again
 		return nil
 	}
-	v.daemon = process.Watch(v.record.Process)
+	if v.daemon = process.Watch(v.record.Process); v.record.StopSignal != "" {
+		v.readPipes()
+	}
 	v.follow()
 	return v
 }
 
 // spawn starts the process of a service and watches it. reported is the state that the state machine assumes.
 func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.ServiceState) (*service, plugin.Result) {
+	v, r := s.launch(ctx, want)
+	if !r.Failed() {
+		v.reported = reported
+		s.watch(v)
+	}
+	return v, r
+}
+
+// launch starts the process of a service or of a job, and sends its output.
+func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin.Result) {
 	c := want.call
 	if ctx.Err() != nil {
 		return nil, plugin.Result{Error: plugin.Over(ctx, time.Now())}
 	}
 	v := newService(s, c.View.Path, want)
-	v.reported = reported
 	v.record = record{
 		Format: 1, Path: v.path, Boot: s.o.Boot, Digest: want.digest, Grace: limit(c.Dir, lifecycle.Stop, stopTimeout),
 		Began: time.Now(), Foreign: want.foreign(ctx, s.o.Address),
@@ -116,15 +130,21 @@ func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.Ser
 		return nil, failure(fmt.Errorf("create the file for the output of the service: %w", err))
 	}
 	defer output.Close()
-	v.daemon, err = process.Spawn(want.Command, output, s.o.Mark, func(id process.ID) error {
+	store := func(id process.ID) error {
 		v.record.Process = id
 		return v.record.write(v.folder)
-	})
+	}
+	if want.image != nil {
+		v.record.StopSignal = cmp.Or(want.image.StopSignal, "SIGTERM")
+		v.daemon, err = v.spawnImage(store)
+	} else {
+		v.daemon, err = process.Spawn(want.Command, output, s.o.Mark, store)
+	}
 	if err != nil {
+		v.closeOutput(false)
 		return nil, want.locate(failure(err))
 	}
 	v.follow()
-	s.watch(v)
 	return v, plugin.Result{}
 }
 

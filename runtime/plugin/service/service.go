@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -23,6 +24,7 @@ type service struct {
 	path, folder string
 	daemon       *process.Daemon // nil for a service that is gone
 	tail         *tail
+	pumps        []*pump // for the program of an image
 	endChecks    func()
 	settled      chan struct{} // closed with the first state
 	lingering    []int         // workers that the last reload did not end
@@ -155,7 +157,11 @@ func (v *service) begin() {
 // check checks the service until the context ends: often until it is ready, then at longer intervals.
 func (v *service) check(ctx context.Context) {
 	k := &checker{v: v}
-	_, rec := v.current()
+	want, rec := v.current()
+	if want.image != nil && want.call.View.Policy.Ready.Kind == model.ReadyDefault {
+		v.checkImage(ctx)
+		return
+	}
 	if !rec.Ready && !v.starting(ctx, k) {
 		return
 	}
@@ -231,21 +237,32 @@ func (v *service) unready(err error) agent.ServiceChanged {
 // ended ends what the first process has left, then reports its end.
 func (v *service) ended(ctx context.Context) {
 	r := v.result()
-	if r.Error == "exit 0" && len(v.daemon.Members()) > 0 {
+	want, rec := v.current()
+	if v.succeeded() && len(v.daemon.Members()) > 0 && want.image == nil {
 		r.Error += ": it went to the background, but the command of run must stay in the foreground"
 	}
-	_, rec := v.current()
 	if _, err := v.daemon.Stop(ctx, rec.Grace); err != nil {
 		r.Error += "; " + err.Error()
 	}
-	v.tail.close(true)
+	v.closeOutput(true)
+	if v.succeeded() && want.image.isTool() {
+		v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceFinished})
+		return
+	}
 	v.set(exit(v.path, r))
+}
+
+// succeeded reports whether the first process has ended with exit code 0.
+func (v *service) succeeded() bool {
+	r, _ := v.daemon.Ended()
+	return r == process.Success
 }
 
 // result returns how the first process has ended, with the cause.
 func (v *service) result() plugin.Result {
 	want, _ := v.current()
 	r, _ := v.daemon.Ended()
+	v.flush()
 	output := v.tail.recent()
 	if r.ExitCode > 128 { // after a signal, a place in the output is that of an earlier problem
 		r.Cause.Output = output.Last()
@@ -260,14 +277,17 @@ func (v *service) stop(ctx context.Context) (killed bool, err error) {
 	if v.daemon == nil {
 		return false, nil
 	}
-	defer v.tail.close(true)
+	defer v.closeOutput(true)
+	if v.record.StopSignal != "" {
+		return v.daemon.Stop(ctx, v.signalImage(ctx))
+	}
 	return v.daemon.Stop(ctx, v.record.Grace)
 }
 
 // release frees the resources of this process. The service may keep running.
 func (v *service) release() {
 	if v.daemon != nil {
-		v.tail.close(false)
+		v.closeOutput(false)
 		v.daemon.Release()
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
@@ -17,6 +16,7 @@ import (
 // socket is a line of /proc/net/tcp (Linux, Documentation/networking/proc_net_tcp.rst).
 type socket struct {
 	local  netip.Addr
+	port   uint16
 	remote string
 	state  string
 	inode  string
@@ -30,10 +30,9 @@ const (
 	listening   = "0A"
 )
 
-// sockets returns the TCP sockets with a local port, or only the listening ones. Those come first in the tables, and
+// sockets returns the TCP sockets with a local port (0 for any), or only the listening ones. Those come first in the tables, and
 // reading the rest takes milliseconds. ok is false on systems without the tables.
 func sockets(port int, onlyListening bool) (list []socket, ok bool) {
-	suffix := fmt.Sprintf(":%04X", port)
 	for _, name := range [...]string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		f, err := os.Open(name)
 		if err != nil {
@@ -46,8 +45,9 @@ func sockets(port int, onlyListening bool) (list []socket, ok bool) {
 			if len(w) < 10 || onlyListening && w[3] != listening {
 				break
 			}
-			if local, found := strings.CutSuffix(w[1], suffix); found {
-				list = append(list, socket{local: parseAddress(local), remote: w[2], state: w[3], inode: w[9]})
+			local, digits, _ := strings.Cut(w[1], ":")
+			if n, _ := strconv.ParseUint(digits, 16, 16); port == 0 || int(n) == port {
+				list = append(list, socket{local: parseAddress(local), port: uint16(n), remote: w[2], state: w[3], inode: w[9]})
 			}
 		}
 		_ = f.Close() // it was only read
@@ -86,6 +86,27 @@ func listeners(at netip.AddrPort) (inodes []string) {
 		}
 	}
 	return inodes
+}
+
+// engineDNS is where Docker answers for the names of containers, in each of them.
+var engineDNS = netip.AddrFrom4([4]byte{127, 0, 0, 11})
+
+// openPorts reports whether one of some ports is open to other machines. Otherwise it returns what listens. It makes no
+// connection, because servers log each one.
+func openPorts(ports []uint16) (reachable bool, elsewhere []string) {
+	if len(ports) == 0 {
+		return false, nil
+	}
+	all, _ := sockets(0, true)
+	for _, s := range all {
+		if slices.Contains(ports, s.port) && !s.local.IsLoopback() {
+			return true, nil
+		} else if s.local != engineDNS {
+			elsewhere = append(elsewhere, netip.AddrPortFrom(s.local, s.port).String())
+		}
+	}
+	slices.Sort(elsewhere)
+	return false, slices.Compact(elsewhere)
 }
 
 // descriptor is a link in /proc/PID/fd with its target.

@@ -42,6 +42,13 @@ type Options struct {
 	Mark    procmark.Mark
 	// SharedHost means that the machine uses the system of the user's host, which gets no packages and no accounts.
 	SharedHost bool
+	// Programs are the values of program.Variable, by its name. Environ has the other variables of the machine.
+	Programs map[string]string
+	Environ  []string
+	// Peers are the names that must resolve before the program of an image starts for the first time.
+	Peers []string
+	// Console is a named pipe whose text is added to the output of an image; "" for none.
+	Console string
 	// Post gets the events. It must not block.
 	Post func(fsm.Event)
 	// Online reports whether output can be sent. Otherwise it waits in its file.
@@ -110,7 +117,7 @@ func hasScript(c *plugin.Call) bool {
 
 // recipe runs the operation with the plugin. A service needs no script, so it gets no warning without one.
 func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
-	if c.View.Policy.Service() && strings.EqualFold(c.View.Installer, script.Name) && !hasScript(c) {
+	if p := c.View.Policy; (p.Service() || p.Image) && strings.EqualFold(c.View.Installer, script.Name) && !hasScript(c) {
 		return plugin.Result{}
 	}
 	r := p.Run(ctx, c)
@@ -128,8 +135,14 @@ func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call)
 	if !r.Failed() {
 		r = recipe(ctx, p, c)
 	}
-	if r.Failed() || !c.View.Policy.Service() {
+	if r.Failed() || !c.View.Policy.Service() && want.image == nil {
 		return r
+	}
+	if want.image != nil {
+		s.awaitPeers(ctx, c)
+	}
+	if c.View.Policy.Job {
+		return s.runJob(ctx, c, want)
 	}
 	_, r = s.spawn(ctx, want, 0)
 	return r
@@ -233,7 +246,8 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 		return fmt.Errorf("stop the service of %s: %w", path, err)
 	}
 	if killed && patient.Err() == nil {
-		c.Print(fmt.Sprintf("killed %s, which had not ended %v after SIGTERM (timeout.stop)", path, v.record.Grace))
+		c.Print(fmt.Sprintf("killed %s, which had not ended %v after %s (timeout.stop)", path, v.record.Grace,
+			cmp.Or(v.record.StopSignal, "SIGTERM")))
 	}
 	return v.removeRecord()
 }

@@ -1,0 +1,122 @@
+package pid1
+
+import (
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"time"
+)
+
+const (
+	setChildSubreaper = 36 // PR_SET_CHILD_SUBREAPER of prctl(2)
+	restartPause      = time.Second
+	// stopTime is how long other processes get after the end of the agent. An engine kills them after 10 s.
+	stopTime = 7 * time.Second
+)
+
+// Run runs this program again as the agent, until SIGTERM. It returns the exit code of the container.
+func Run() int {
+	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0) // needed if the container shares its processes
+	signals := make(chan os.Signal, 16)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGCHLD)
+	// The agent would create the folders above its own for root alone.
+	_ = os.MkdirAll("/var/lib", 0o755)
+	log := openConsole()
+	for {
+		self, err := os.Executable()
+		agent := 0
+		if err == nil {
+			agent, err = syscall.ForkExec(self, os.Args, &syscall.ProcAttr{Env: agentEnviron(), Files: []uintptr{0, log.Fd(), log.Fd()}})
+		}
+		if err != nil {
+			fmt.Fprintln(log, "roboconf-agent: start the agent:", err)
+			return 1
+		}
+		code, stopping := await(agent, signals)
+		if stopping || code == 0 || code == replaced || !hasServices() || !pause(signals) {
+			stopOthers(signals)
+			return code
+		}
+	}
+}
+
+// openConsole makes Console the output of this process, and returns the former one. Without the pipe, what programs
+// write there stays in the log of the container.
+func openConsole() *os.File {
+	log, err := syscall.Dup(2)
+	if err != nil {
+		return os.Stderr
+	}
+	syscall.CloseOnExec(log)
+	_ = syscall.Mkfifo(Console, 0o600) // Open fails without it
+	if pipe, err := syscall.Open(Console, syscall.O_RDWR|syscall.O_CLOEXEC, 0); err == nil {
+		_, _ = syscall.Dup3(pipe, 1, 0), syscall.Dup3(pipe, 2, 0)
+	}
+	return os.NewFile(uintptr(log), "log")
+}
+
+// await reaps children until the agent has ended, and passes signals on to it.
+func await(agent int, signals <-chan os.Signal) (code int, stopping bool) {
+	for s := range signals {
+		if s != syscall.SIGCHLD {
+			stopping = stopping || s != syscall.SIGHUP
+			_ = syscall.Kill(agent, s.(syscall.Signal)) // it may have ended
+		}
+		for {
+			var status syscall.WaitStatus
+			switch pid, _ := syscall.Wait4(-1, &status, syscall.WNOHANG, nil); {
+			case pid == agent && status.Signaled():
+				return 128 + int(status.Signal()), stopping
+			case pid == agent:
+				return status.ExitStatus(), stopping
+			case pid > 0:
+				continue
+			}
+			break
+		}
+	}
+	return 1, true
+}
+
+// hasServices reports whether the agent has started a process that a later one can adopt. Otherwise the container ends
+// with its agent, so that the engine reports why.
+func hasServices() bool {
+	records, _ := filepath.Glob(filepath.Join(os.Getenv("ROBOCONF_AGENT_DATA"), "services", "*", "service.json"))
+	return len(records) > 0
+}
+
+// pause waits before the next agent. It returns false after a signal to end.
+func pause(signals <-chan os.Signal) bool {
+	for over := time.After(restartPause); ; {
+		select {
+		case <-over:
+			return true
+		case s := <-signals:
+			if s == syscall.SIGTERM || s == syscall.SIGINT {
+				return false
+			}
+		}
+	}
+}
+
+// stopOthers asks the other processes of the container to end, and waits for them.
+func stopOthers(signals <-chan os.Signal) {
+	if os.Getpid() != 1 { // the others would be those of the host
+		return
+	}
+	_ = syscall.Kill(-1, syscall.SIGTERM) // there may be none
+	for over := time.After(stopTime); ; {
+		if pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil); err != nil {
+			return
+		} else if pid > 0 {
+			continue
+		}
+		select {
+		case <-over:
+			return
+		case <-signals:
+		}
+	}
+}

@@ -1,0 +1,126 @@
+package process
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/roboconf/workbench/internal/boot"
+	"github.com/roboconf/workbench/internal/procmark"
+)
+
+// marking is held while this process has the mark of a child, which inherits it.
+var marking sync.Mutex
+
+func (d Direct) command(ctx context.Context) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, d.Path)
+	cmd.Args, cmd.Dir, cmd.Env = d.Args, d.Dir, append([]string{}, d.Env...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: d.Terminal}
+	if os.Getuid() == 0 {
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: d.UID, Gid: d.GID, Groups: d.Groups}
+	}
+	return cmd
+}
+
+// Spawn starts the program as a daemon with a mark. It first kills the processes that have this mark, because they are
+// left from an earlier one.
+func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error) {
+	catchIgnored()
+	cmd := d.command(context.Background())
+	cmd.Stdout, cmd.Stderr = d.Output, d.Output
+	if d.Input != nil {
+		cmd.Stdin = d.Input
+	}
+	marking.Lock()
+	for m := range table() {
+		if m.pid != os.Getpid() && procmark.Of(m.pid) == mark {
+			_ = syscall.Kill(m.pid, syscall.SIGKILL) // it may have ended
+		}
+	}
+	procmark.Set(mark)
+	err := cmd.Start()
+	procmark.Set(mark.Machine())
+	marking.Unlock()
+	if err != nil {
+		return nil, d.explain(err)
+	}
+	id := ID{PID: cmd.Process.Pid, Boot: boot.ID(), Mark: mark}
+	id.Started, _ = startTime(id.PID)
+	if err := record(id); err != nil {
+		id.Kill()
+		_ = cmd.Wait() // it was killed
+		return nil, err
+	}
+	_ = cmd.Process.Release() // ID.wait reaps it
+	return Watch(id), nil
+}
+
+// explain returns why the program did not start.
+func (d Direct) explain(err error) error {
+	line := shebang(d.Path)
+	if failed, is := errors.AsType[*fs.PathError](err); is {
+		err = failed.Err
+	}
+	switch {
+	case strings.HasSuffix(line, "\r"):
+		return errors.New("interpreter not found: " + crlf(d.Path, line))
+	case errors.Is(err, syscall.ENOENT):
+		return fmt.Errorf("run %s: the image lacks its interpreter or its dynamic loader", d.Path)
+	case errors.Is(err, syscall.ENOEXEC):
+		return fmt.Errorf("run %s: it is for another processor, or a script without #! in its first line", d.Path)
+	}
+	return fmt.Errorf("run %s: %w", d.Path, err)
+}
+
+// Check runs the program to its end. The error has its exit code and the last line of its output.
+func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var output lastOutput
+	cmd := d.command(ctx)
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &output, &output, time.Second
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	marking.Lock()
+	err := cmd.Start()
+	marking.Unlock()
+	if err != nil {
+		return d.explain(err)
+	}
+	_ = cmd.Wait() // its state has the result, also if a child keeps the output open
+	switch last := strings.TrimSpace(string(output)); {
+	case cmd.ProcessState.Success():
+		return nil
+	case ctx.Err() != nil:
+		return fmt.Errorf("no answer within %v", timeout)
+	case last == "":
+		return fmt.Errorf("exit %d", cmd.ProcessState.ExitCode())
+	default:
+		return fmt.Errorf("exit %d: %s", cmd.ProcessState.ExitCode(), last[strings.LastIndexByte(last, '\n')+1:])
+	}
+}
+
+// lastOutput keeps the end of an output.
+type lastOutput []byte
+
+func (o *lastOutput) Write(p []byte) (int, error) {
+	const kept = 300
+	*o = append(*o, p[max(0, len(p)-kept):]...)
+	*o = (*o)[max(0, len(*o)-kept):]
+	return len(p), nil
+}
+
+// SendStop sends the stop signal of an image to a process. Images name it with or without SIG, or by its number.
+func SendStop(pid int, name string) error {
+	if number, err := strconv.Atoi(name); err == nil {
+		return syscall.Kill(pid, syscall.Signal(number))
+	}
+	return Signal(pid, "SIG"+strings.TrimPrefix(strings.ToUpper(name), "SIG"))
+}

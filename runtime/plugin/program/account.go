@@ -1,0 +1,80 @@
+package program
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Account is the user of a program.
+type Account struct {
+	UID, GID uint32
+	Groups   []uint32
+	Home     string
+}
+
+// LookUp finds USER[:GROUP] in the files of a system, as the Dockerfile reference describes for USER: a number needs no
+// entry, a user without one has the group 0, and a named group replaces all groups of the user.
+func LookUp(root fs.FS, name string) (Account, error) {
+	user, group, _ := strings.Cut(name, ":")
+	user = cmp.Or(user, "0")
+	a, login := Account{Home: "/"}, ""
+	if entry := find(table(root, "etc/passwd", 6), user); entry != nil {
+		a.UID, _ = number(entry[2])
+		a.GID, _ = number(entry[3])
+		a.Home, login = cmp.Or(entry[5], "/"), entry[0]
+	} else if uid, is := number(user); is {
+		a.UID = uid
+	} else {
+		return a, fmt.Errorf("the image has no user %s", user)
+	}
+	groups := table(root, "etc/group", 4)
+	if group != "" {
+		id := group
+		if entry := find(groups, group); entry != nil {
+			id = entry[2]
+		}
+		gid, is := number(id)
+		if !is {
+			return a, fmt.Errorf("the image has no group %s", group)
+		}
+		a.GID, groups = gid, nil
+	}
+	a.Groups = []uint32{a.GID}
+	for _, entry := range groups {
+		if gid, is := number(entry[2]); is && login != "" && slices.Contains(strings.Split(entry[3], ","), login) {
+			a.Groups = append(a.Groups, gid)
+		}
+	}
+	return a, nil
+}
+
+// table returns the lines of a file such as passwd(5) that have enough fields. An image need not have the file.
+func table(root fs.FS, file string, fields int) (entries [][]string) {
+	text, _ := fs.ReadFile(root, file)
+	for line := range strings.Lines(string(text)) {
+		if entry := strings.Split(strings.TrimSpace(line), ":"); len(entry) >= fields {
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// find returns the entry with a name or an id; nil if there is none.
+func find(entries [][]string, name string) []string {
+	_, numeric := number(name)
+	for _, entry := range entries {
+		if numeric && entry[2] == name || !numeric && entry[0] == name {
+			return entry
+		}
+	}
+	return nil
+}
+
+func number(text string) (uint32, bool) {
+	n, err := strconv.ParseUint(text, 10, 32)
+	return uint32(n), err == nil
+}

@@ -1,0 +1,74 @@
+package program
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// defaultPath is what an engine sets if an image has no PATH (moby, oci/defaults.go).
+const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// reference matches a variable of the instance in a value.
+var reference = regexp.MustCompile(`\{\{\s*(\w+)\s*\}\}`)
+
+// Environ returns the variables of the program, sorted. machine has those of the container, and instance those that a
+// script of the instance gets.
+func (p Program) Environ(machine []string, home string, instance func(name string) (string, bool)) []string {
+	// tini warns unless it is process 1 or has this variable (its README, "Subreaping").
+	vars := map[string]string{"PATH": defaultPath, "TINI_SUBREAPER": "1"}
+	for _, v := range machine {
+		if name, value, _ := strings.Cut(v, "="); !strings.HasPrefix(name, "ROBOCONF_") && name != "AGENT_PARAMETERS" {
+			vars[name] = value
+		}
+	}
+	vars["HOME"] = home // the engine has set that of root
+	if p.TTY {
+		vars["TERM"] = "xterm"
+	}
+	for _, v := range p.Env {
+		name, value, _ := strings.Cut(v, "=")
+		vars[name] = reference.ReplaceAllStringFunc(value, func(tag string) string {
+			if known, has := instance(reference.FindStringSubmatch(tag)[1]); has {
+				return known
+			}
+			return tag
+		})
+	}
+	for _, name := range p.Unset {
+		delete(vars, name)
+	}
+	var list []string
+	for _, name := range slices.Sorted(maps.Keys(vars)) {
+		list = append(list, name+"="+vars[name])
+	}
+	return list
+}
+
+// LookPath finds a program as a container runtime does: in the PATH of env, unless its name has a slash. dir is the
+// working folder.
+func LookPath(name, dir string, env []string) (string, error) {
+	folders := []string{""}
+	for _, v := range env {
+		if path, is := strings.CutPrefix(v, "PATH="); is && !strings.Contains(name, "/") {
+			folders = filepath.SplitList(path)
+		}
+	}
+	problem := "the image has no such program"
+	for _, folder := range folders {
+		file := filepath.Join(folder, name)
+		if !filepath.IsAbs(file) {
+			file = filepath.Join(dir, file)
+		}
+		if info, err := os.Stat(file); err == nil && !info.IsDir() && info.Mode()&0o111 != 0 {
+			return file, nil
+		} else if err == nil {
+			problem = file + " is not an executable file"
+		}
+	}
+	return "", fmt.Errorf("run %s: %s", name, problem)
+}

@@ -1,0 +1,192 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/environ"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// image is the program of a container image, with what it gets on this machine.
+type image struct {
+	program.Program
+	direct process.Direct // without its path and its streams
+}
+
+// errNoImage is the failure of a component whose machine was not made from its image.
+var errNoImage = errors.New("its machine does not run its image; add the instance to the files, and apply them")
+
+// imageOf completes the command of a component that is an image. instance has the variables of a script.
+func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
+	c := want.call
+	encoded, has := s.o.Programs[program.Variable(c.View.Component)]
+	if !has {
+		return errNoImage
+	}
+	p, err := program.Decode(encoded)
+	if err != nil {
+		return err
+	}
+	account, err := program.LookUp(os.DirFS("/"), p.User)
+	if err != nil {
+		return err
+	}
+	added, _ := os.Getgroups() // by the option group-add
+	machine := s.o.Environ
+	if run := c.View.Policy.Run; run != model.RunImage && run != "" {
+		p.Args, machine = append([]string{want.Path}, want.Args...), nil
+		p.Env = append(slices.DeleteFunc(slices.Clone(instance.Vars), func(v string) bool { return strings.HasPrefix(v, "HOME=") }), p.Env...)
+	}
+	want.Dir, want.Env = cmp.Or(p.Dir, "/"), p.Environ(machine, account.Home, instance.Lookup)
+	c.Secrets = slices.Concat(c.Secrets, p.Secrets)
+	want.image = &image{p, process.Direct{
+		Env: want.Env, Dir: want.Dir, UID: account.UID, GID: account.GID,
+		Groups: append(account.Groups, addedGroups(added)...),
+	}}
+	return nil
+}
+
+// addedGroups returns the groups of the agent, except that of root.
+func addedGroups(ids []int) (groups []uint32) {
+	for _, id := range ids {
+		if id != 0 {
+			groups = append(groups, uint32(id))
+		}
+	}
+	return groups
+}
+
+// command returns a program that runs like that of the image.
+func (i *image) command(args []string) (d process.Direct, err error) {
+	if len(args) == 0 {
+		return d, errors.New("the image has no command; write one into the recipe, with the key command")
+	}
+	d = i.direct
+	d.Args = args
+	d.Path, err = program.LookPath(args[0], d.Dir, d.Env)
+	return d, err
+}
+
+// spawnImage starts the program of an image, with its output copied to a file.
+func (v *service) spawnImage(record func(process.ID) error) (*process.Daemon, error) {
+	i := v.want.image
+	if err := errors.Join(os.MkdirAll(i.direct.Dir, 0o755), i.writeFiles()); err != nil {
+		return nil, err
+	}
+	d, err := i.command(i.Args)
+	if err != nil {
+		return nil, err
+	}
+	closeStreams, err := v.connect(&d, i.Program)
+	if err != nil {
+		return nil, fmt.Errorf("connect the output of the program: %w", err)
+	}
+	defer closeStreams()
+	const marks = 1_000_000
+	return d.Spawn(v.o.Mark.Service(1+int(crc32.ChecksumIEEE([]byte(v.path))%marks)), record)
+}
+
+// writeFiles writes the secrets and configs of the program.
+func (i *image) writeFiles() error {
+	for _, f := range i.Files {
+		owner, err := program.LookUp(os.DirFS("/"), f.Owner)
+		if err == nil {
+			err = errors.Join(os.MkdirAll(filepath.Dir(f.Path), 0o755), os.WriteFile(f.Path, f.Content, 0o600))
+		}
+		if err == nil {
+			err = errors.Join(os.Chown(f.Path, int(owner.UID), int(owner.GID)), os.Chmod(f.Path, fs.FileMode(f.Mode)))
+		}
+		if err != nil {
+			return fmt.Errorf("write %s: %w", f.Path, err)
+		}
+	}
+	return nil
+}
+
+// signalImage sends the stop signal of an image to its first process alone, as an engine does. It returns what is left
+// of the time to stop.
+func (v *service) signalImage(ctx context.Context) time.Duration {
+	ctx, cancel := context.WithTimeout(ctx, v.record.Grace)
+	defer cancel()
+	if !v.daemon.Alive() || process.SendStop(v.daemon.PID, v.record.StopSignal) != nil {
+		return v.record.Grace
+	}
+	select {
+	case <-v.daemon.Done():
+	case <-ctx.Done():
+	}
+	end, _ := ctx.Deadline()
+	return time.Until(end)
+}
+
+// runJob runs the program of an image to its end.
+func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) plugin.Result {
+	began := time.Now()
+	v, r := s.launch(ctx, want)
+	if r.Failed() {
+		return r
+	}
+	defer v.release()
+	select {
+	case <-v.daemon.Done():
+		if r = v.result(); v.succeeded() {
+			r = plugin.Result{}
+		}
+	case <-ctx.Done():
+		r = plugin.Result{Error: plugin.Over(ctx, began)}
+	}
+	if _, err := v.stop(context.WithoutCancel(ctx)); errors.Join(err, v.removeRecord()) != nil {
+		c.Print("not all processes of the job could be ended")
+	}
+	return r
+}
+
+// peersTime limits the wait for the names of other machines.
+const peersTime = 30 * time.Second
+
+// awaitPeers waits until the names of the machines that were created with this one resolve, because programs such as
+// nginx resolve names once, and end if one is missing.
+func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
+	done := filepath.Join(s.o.Dir, "peers-found")
+	if _, err := os.Stat(done); err == nil || len(s.o.Peers) == 0 {
+		return
+	}
+	limited, cancel := context.WithTimeout(ctx, peersTime)
+	defer cancel()
+	missing := slices.Clone(s.o.Peers)
+	process.Until(limited, func() bool {
+		for len(missing) > 0 && resolves(limited, missing[0]) {
+			missing = missing[1:]
+		}
+		return len(missing) == 0
+	})
+	if ctx.Err() != nil {
+		return
+	}
+	if len(missing) > 0 {
+		c.Print("starting although the name " + missing[0] + " does not resolve")
+	}
+	_ = os.WriteFile(done, nil, 0o600) // otherwise the next start waits too
+}
+
+// resolves reports whether the engine knows a name. It passes others on to a server that may not answer.
+func resolves(ctx context.Context, name string) bool {
+	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+	defer cancel()
+	_, err := net.DefaultResolver.LookupNetIP(ctx, "ip4", name+".")
+	return err == nil
+}

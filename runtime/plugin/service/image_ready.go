@@ -1,0 +1,179 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// The times of the checks of an image.
+const (
+	idleTime    = 150 * time.Millisecond // that a program without ports has to be idle before it counts as started
+	longestBusy = 5 * time.Second        // until it counts as started although it computes
+	// otherPortTime is how long a program may be silent while it listens elsewhere than it should.
+	otherPortTime = 20 * time.Second
+	longestStart  = 15 * time.Minute // also for a program that keeps printing
+	// portTime is how long a healthy program may have no open port. The entry points of databases first run a server
+	// that passes the check, but listens on a socket or on the loopback address alone (docker-library/postgres).
+	portTime = 15 * time.Second
+)
+
+// observation is what is known of the program of an image at one moment.
+type observation struct {
+	age, silence, idle time.Duration // since its start, its last output, and its last use of a processor
+	// reachable is set if one of its ports is open to other machines. elsewhere has the other addresses that it listens on.
+	reachable bool
+	elsewhere []string
+}
+
+// readiness decides whether the program of an image is ready. It is pure.
+type readiness struct {
+	program program.Program
+	timeout time.Duration // timeout.start
+
+	wasReady   bool
+	failed     int           // counted checks in a row
+	last       error         // of the last health check
+	checked    time.Duration // the age at the last one
+	counted    time.Duration // the same for those that count
+	healthy    bool
+	healthyAge time.Duration // since when
+}
+
+// dueCheck reports whether the health check has to run, and whether its failure counts. It runs at the intervals of the
+// image. Until the program is ready, it also runs as soon as a port is open.
+func (r *readiness) dueCheck(o observation) (due, counts bool) {
+	h := r.program.Health
+	if h == nil {
+		return false, false
+	}
+	interval, starting := h.Interval, !r.wasReady && o.age <= h.StartPeriod
+	if starting {
+		interval = min(interval, h.StartInterval)
+	}
+	if o.age-r.counted >= interval {
+		r.counted = o.age
+		return true, !starting
+	}
+	return !r.wasReady && o.reachable && !r.healthy && o.age-r.checked >= min(o.age/5, 2*time.Second), false
+}
+
+// checkEnded takes the result of a health check that ended at an age.
+func (r *readiness) checkEnded(age time.Duration, err error, counts bool) {
+	r.checked, r.last = age, err
+	switch {
+	case err == nil && !r.healthy:
+		r.healthy, r.healthyAge, r.failed = true, age, 0
+	case err == nil:
+		r.failed = 0
+	case counts:
+		r.failed++
+		r.healthy = r.healthy && r.wasReady && r.failed < r.program.Health.Retries
+	case !r.wasReady:
+		r.healthy = false
+	}
+}
+
+// state returns the state of the program, and why it is not ready. The state is 0 while it may still be starting.
+func (r *readiness) state(o observation) (agent.ServiceState, error) {
+	p := r.program
+	switch {
+	case p.Health != nil && r.healthy:
+		if !r.wasReady && len(p.Ports) > 0 && !o.reachable && o.age-r.healthyAge < portTime {
+			return 0, r.portError(o)
+		}
+	case p.Health != nil && r.failed >= max(1, p.Health.Retries):
+		return agent.ServiceUnready, fmt.Errorf("its health check fails: %w", r.last)
+	case p.Health != nil && r.last != nil:
+		return 0, fmt.Errorf("its health check fails: %w", r.last)
+	case p.Health != nil:
+		return 0, errors.New("its first health check is not due")
+	case len(p.Ports) > 0 && !o.reachable:
+		if r.wasReady || o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
+			o.age >= max(longestStart, r.timeout) {
+			return agent.ServiceUnready, r.portError(o)
+		}
+		return 0, r.portError(o)
+	case len(p.Ports) == 0 && !r.wasReady && (o.age < moment || o.idle < idleTime && o.age < longestBusy):
+		return 0, nil
+	}
+	r.wasReady = true
+	return agent.ServiceReady, nil
+}
+
+func (r *readiness) portError(o observation) error {
+	var ports []string
+	for _, port := range r.program.Ports {
+		ports = append(ports, strconv.Itoa(int(port)))
+	}
+	list := strings.Join(ports, " or ")
+	if o.elsewhere != nil {
+		return fmt.Errorf("it listens on %s, but is expected at 0.0.0.0, port %s", strings.Join(o.elsewhere, ", "), list)
+	}
+	return fmt.Errorf("nothing listens on port %s; if that is right, write ready = none into its recipe", list)
+}
+
+// checkImage checks the program of an image until the context ends.
+func (v *service) checkImage(ctx context.Context) {
+	want, rec := v.current()
+	r := readiness{program: want.image.Program, wasReady: rec.Ready, healthy: rec.Ready}
+	r.timeout = limit(want.call.Dir, lifecycle.Start, startTimeout)
+	printed, printedAt, busyAt, hinted := int64(0), time.Now(), time.Now(), rec.Ready
+	for {
+		now := time.Now()
+		if size := v.tail.size(); size != printed {
+			printed, printedAt = size, now
+		}
+		if !r.wasReady && len(r.program.Ports) == 0 && slices.ContainsFunc(v.daemon.Members(), process.Busy) {
+			busyAt = now
+		}
+		o := observation{age: now.Sub(rec.Began), silence: now.Sub(printedAt), idle: now.Sub(busyAt)}
+		o.reachable, o.elsewhere = openPorts(r.program.Ports)
+		if due, counts := r.dueCheck(o); due {
+			err := want.image.checkHealth(ctx)
+			r.checkEnded(time.Since(rec.Began), err, counts)
+		}
+		state, err := r.state(o)
+		switch {
+		case ctx.Err() != nil || !v.daemon.Alive():
+			return
+		case state == agent.ServiceReady:
+			v.set(agent.ServiceChanged{Path: v.path, State: state})
+		case state == agent.ServiceUnready:
+			v.set(v.unready(err))
+		case err != nil && !hinted && o.age > hintAfter:
+			hinted = true
+			v.tail.note("not ready yet: " + err.Error())
+		}
+		pause := min(max(o.age/20, 5*time.Millisecond), 250*time.Millisecond)
+		if r.wasReady {
+			pause = time.Second
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (i *image) checkHealth(ctx context.Context) error {
+	d, err := i.command(i.Health.Args)
+	if err != nil {
+		return err
+	}
+	return d.Check(ctx, i.Health.Timeout)
+}
+
+// isTool reports whether exit code 0 is the expected end of a program: it has neither ports nor a health check, and is
+// not always started again.
+func (i *image) isTool() bool { return i != nil && !i.Always && i.Health == nil && len(i.Ports) == 0 }

@@ -1,0 +1,42 @@
+package service
+
+import (
+	"os"
+	"sync"
+	"sync/atomic"
+)
+
+// pipeFile is the named pipe that the program of an image writes to. A file would not do, because programs open
+// /dev/stdout again, which empties it (docker-library/nginx links its logs there).
+const pipeFile = "output.pipe"
+
+// pump copies what a program writes to a pipe or a terminal into the file of its output.
+type pump struct {
+	from, to *os.File
+	done     chan struct{}
+	closed   atomic.Bool
+
+	mu     sync.Mutex // keeps the order of the output
+	buffer []byte
+}
+
+// flush copies what the program has written so far.
+func (v *service) flush() {
+	for _, p := range v.pumps {
+		p.flush()
+	}
+}
+
+// closeOutput stops copying and sending the output. With last, it sends the rest, because the process has ended.
+func (v *service) closeOutput(last bool) {
+	for _, p := range v.pumps {
+		p.flush()
+		p.closed.Store(true)
+		_ = p.from.Close() // it was only read, and may be closed already
+		<-p.done
+		_ = p.to.Close()
+	}
+	if v.tail != nil {
+		v.tail.close(last)
+	}
+}

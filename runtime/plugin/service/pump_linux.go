@@ -1,0 +1,131 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"unsafe"
+
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// connect gives a program its streams, and begins to copy its output. The caller closes them after the start.
+func (v *service) connect(d *process.Direct, p program.Program) (closeStreams func(), err error) {
+	closeStreams = func() { _, _ = d.Output.Close(), d.Input.Close() } // either may be nil
+	if p.TTY {
+		var master *os.File
+		if master, d.Output, err = openTerminal(); err == nil {
+			d.Input, d.Terminal = d.Output, true
+			v.addPump(master)
+		}
+	} else {
+		d.Output, err = openPipe(filepath.Join(v.folder, pipeFile))
+		if err == nil && p.Stdin {
+			d.Input, err = openPipe(filepath.Join(v.folder, "input.pipe"))
+		}
+	}
+	if err == nil { // only its owner can open it again (runc, fixStdioPermissions)
+		err = d.Output.Chown(int(d.UID), int(d.GID))
+	}
+	if err != nil {
+		closeStreams()
+		return nil, err
+	}
+	v.readPipes()
+	return closeStreams, nil
+}
+
+// openPipe creates a named pipe, and opens both of its ends (fifo(7)). So the program gets neither SIGPIPE nor the end
+// of its input while no agent runs.
+func openPipe(name string) (*os.File, error) {
+	if err := errors.Join(os.RemoveAll(name), syscall.Mkfifo(name, 0o600)); err != nil {
+		return nil, err
+	}
+	fd, err := syscall.Open(name, syscall.O_RDWR|syscall.O_CLOEXEC, 0) // os.OpenFile would make it non-blocking
+	if err != nil {
+		return nil, err
+	}
+	return os.NewFile(uintptr(fd), name), nil
+}
+
+// openTerminal opens a pseudoterminal (pts(4)).
+func openTerminal() (master, terminal *os.File, err error) {
+	fd, err := syscall.Open("/dev/ptmx", syscall.O_RDWR|syscall.O_NOCTTY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, nil, err
+	}
+	master = os.NewFile(uintptr(fd), "/dev/ptmx")
+	var locked, number uint32
+	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(fd), syscall.TIOCSPTLCK, uintptr(unsafe.Pointer(&locked)))
+	if errno == 0 {
+		_, _, errno = syscall.Syscall(syscall.SYS_IOCTL, uintptr(fd), syscall.TIOCGPTN, uintptr(unsafe.Pointer(&number)))
+	}
+	if errno != 0 {
+		return nil, nil, errors.Join(errno, master.Close())
+	}
+	name := fmt.Sprintf("/dev/pts/%d", number)
+	if fd, err = syscall.Open(name, syscall.O_RDWR|syscall.O_NOCTTY|syscall.O_CLOEXEC, 0); err != nil {
+		return nil, nil, errors.Join(err, master.Close())
+	}
+	return master, os.NewFile(uintptr(fd), name), nil
+}
+
+// readPipes begins to copy the output of the program, and what is written to that of the first process.
+func (v *service) readPipes() {
+	for _, name := range []string{filepath.Join(v.folder, pipeFile), v.o.Console} {
+		if from, err := os.OpenFile(name, os.O_RDWR|syscall.O_NONBLOCK, 0); err == nil { // it need not exist
+			v.addPump(from)
+		}
+	}
+}
+
+func (v *service) addPump(from *os.File) {
+	to, _ := os.OpenFile(filepath.Join(v.folder, outputFile), os.O_WRONLY|os.O_APPEND, 0) // without it, output is dropped
+	p := &pump{from: from, to: to, done: make(chan struct{}), buffer: make([]byte, 16<<10)}
+	v.pumps = append(v.pumps, p)
+	go func() {
+		defer close(p.done)
+		if raw, err := from.SyscallConn(); err == nil {
+			_ = raw.Read(p.copy) // it ends when the file is closed
+		}
+	}()
+}
+
+// copy copies what can be read without waiting. It reports whether nothing more can come.
+func (p *pump) copy(fd uintptr) (ended bool) {
+	for !p.closed.Load() {
+		p.mu.Lock()
+		n, err := syscall.Read(int(fd), p.buffer)
+		if n > 0 {
+			_, _ = p.to.Write(p.buffer[:n]) // a full disk must not block the program
+		}
+		p.mu.Unlock()
+		if n <= 0 && err != syscall.EINTR {
+			return err != syscall.EAGAIN
+		}
+	}
+	return true
+}
+
+// flush copies what the pipe holds now.
+func (p *pump) flush() {
+	const reads = 8 // a pipe holds 64 KiB (pipe(7))
+	raw, err := p.from.SyscallConn()
+	if err != nil {
+		return
+	}
+	_ = raw.Control(func(fd uintptr) { // it fails after a close
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		for range reads {
+			n, _ := syscall.Read(int(fd), p.buffer)
+			if n <= 0 {
+				return
+			}
+			_, _ = p.to.Write(p.buffer[:n])
+		}
+	})
+}
