@@ -77,7 +77,7 @@ func (o *orderer) graphOf(p part) *model.Graph {
 func (o *orderer) findGroups() {
 	byKey, membersAt := map[string]*group{}, map[string][]int{}
 	for _, u := range o.units { // parents come first
-		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.surgeOf != "", u.restartable(), len(u.added), len(u.before))
+		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.surgeOf != "", u.restartable(), u.replaces, len(u.added), len(u.before))
 		parts := slices.Concat(u.before, u.after)
 		for _, p := range parts {
 			key = fmt.Appendln(key, p.decl.Component, p.old, p.idle, p.waiting, model.Consumers(o.graphOf(p), p.decl),
@@ -160,7 +160,7 @@ func (o *orderer) linkImports() map[*group][]*group {
 			from := slices.DeleteFunc(slices.Clone(exporters[need.Prefix]), func(e int) bool {
 				return !g.Admits(consumers[e], c.Name)
 			})
-			if used = append(used, from...); !need.Optional && !g.IsMachine(c) {
+			if used = append(used, from...); !need.Optional && !g.IsMachine(c) && !g.Policy(c.Name).Image {
 				sm.Needs = append(sm.Needs, from)
 			}
 		}

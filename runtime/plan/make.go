@@ -21,7 +21,9 @@ func Make(want Want, have Have) Plan {
 	}
 	lines := linesFor(want, have)
 	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
-	if len(lines) == 0 && !want.AtOnce && !slices.ContainsFunc(have.Statuses, unfinished) {
+	if len(want.Replace) > 0 {
+		lines = append(lines, overlapLines(want, have, lines)...)
+	} else if len(lines) == 0 && !want.AtOnce && !slices.ContainsFunc(have.Statuses, unfinished) {
 		return compare(want, have).inTurn()
 	}
 	want.Restart = true
@@ -54,6 +56,7 @@ func compare(want Want, have Have) *maker {
 		m.leaving[g.path] = true
 	}
 	m.findRestarts()
+	m.markReplaced()
 	m.findReruns()
 	return m
 }
@@ -242,7 +245,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 	}
 	machine := m.want.App.Graph.IsMachine(m.want.App.Graph.Component(now.Component))
 	switch {
-	case another == "" && settings != "" && !machine && m.staysInPlace(path, old):
+	case another == "" && settings != "" && (m.replaces(path) || !machine && m.staysInPlace(path, old)):
 		decl = m.withDrawnPorts(path, old, now)
 		decl.Data = now.Data
 		m.revalue(path, stored, decl)

@@ -129,14 +129,20 @@ func (w *writer) move(move search.Move) {
 		}
 	}
 	w.stopMembers(move.Stops, g)
-	if move.Whole && move.Down && move.Up && units[0].restartable() {
+	switch whole := move.Whole && move.Down && move.Up; {
+	case whole && units[0].restartable():
 		w.restartUnits(g, units)
-	} else {
+	case whole && units[0].replaces && len(units[0].gone)+len(units[0].added) == 0:
+		w.replaceUnits(g, units, starts)
+	default:
 		if g.Change != search.Remove {
 			w.stopMembers(stops, g)
 		}
 		if move.Down {
 			w.removeUnits(g, units)
+		}
+		if move.Down && units[0].replaces {
+			w.phase(entry{verb: "undeploy", of: member{group: g}, reason: units[0].reason}, units, func() { w.undeployMachines(units) })
 		}
 		added := move.Whole && g.Change == search.Add && len(units[0].added) > 0
 		if move.Up {

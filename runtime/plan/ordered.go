@@ -130,6 +130,9 @@ func (o *orderer) plan(phases []Phase) Plan {
 		if u.keeps && !stopped[u.top().path] {
 			p.Unchanged++
 		}
+		if u.replaces {
+			p.Machines = append(p.Machines, u.top().path)
+		}
 		if u.surgeOf != "" {
 			p.Surge[u.top().path] = u.surgeOf
 		}

@@ -50,16 +50,26 @@ func (w *writer) remark(gate string) {
 	}
 }
 
-// each writes a batch with steps for each unit. If one of the last phases did the same, they all become one.
+// each writes a phase that is one batch, with steps for each unit.
 func (w *writer) each(e entry, units []*unit, add func(*unit)) {
+	w.phase(e, units, func() {
+		w.batch(func() {
+			for _, u := range units {
+				add(u)
+			}
+		})
+	})
+}
+
+// phase describes the steps that a function writes for units. If one of the last phases did the same, they all become
+// one.
+func (w *writer) phase(e entry, units []*unit, write func()) {
 	const longestTurn = 8
 	first := len(w.steps)
-	w.batch(func() {
-		for _, u := range units {
-			add(u)
-			e.paths = append(e.paths, e.of.in(u).path)
-		}
-	})
+	write()
+	for _, u := range units {
+		e.paths = append(e.paths, e.of.in(u).path)
+	}
 	for k := len(w.drafts) - 1; k >= max(0, len(w.drafts)-longestTurn) && w.drafts[k].entries != nil; k-- {
 		d := &w.drafts[k]
 		at := slices.IndexFunc(d.entries, func(o entry) bool {

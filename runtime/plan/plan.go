@@ -47,6 +47,8 @@ type Want struct {
 	Live bool
 	// FixedHosts means that machines come from a list, so a new one may need the host of one that is removed.
 	FixedHosts bool
+	// Replace has the machines that differ from the files in what only a new one can get, by path.
+	Replace map[string]Replacement
 	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets. Plans
 	// with different contexts have different digests.
 	Context string
@@ -126,7 +128,11 @@ type Plan struct {
 	// Replaced are the paths of the deployed instances that are undeployed only because their values changed.
 	Replaced []string
 
-	// Phases divide the steps if a search has ordered them: for a rollout file with lines, and for Want.AtOnce.
+	// Machines are the paths of those in Want.Replace that the steps replace.
+	Machines []string
+
+	// Phases divide the steps if a search has ordered them: for a rollout file with lines, for Want.AtOnce and for
+	// Want.Replace.
 	Phases []Phase
 	// Invariants are those that apply to this change, without percentages. Their ages are those of manager.Status.
 	Invariants []rollout.Line

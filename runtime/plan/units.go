@@ -19,6 +19,7 @@ type unit struct {
 	added         []added
 	reason        string
 	keeps         bool
+	replaces      bool   // its machine is undeployed and created again
 	first         bool   // it stops before the model changes
 	surgeOf       string // the machine that it copies
 }
@@ -109,7 +110,9 @@ func (f unitFinder) visit(above string, children []*model.Instance, covering *un
 		if f.renamed(path, i) {
 			continue
 		}
-		if u == nil && f.restartAt[path] && f.active(path) {
+		if f.replaces(path) && f.active(path) {
+			u = f.newUnit(unit{replaces: true, reason: f.want.Replace[path].Reason})
+		} else if u == nil && f.restartAt[path] && f.active(path) {
 			u = f.newUnit(unit{restart: f.upgrades[path], reason: f.upgrades[path].reason})
 		}
 		f.unitAt[path] = u

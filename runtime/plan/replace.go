@@ -1,0 +1,96 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan/search"
+)
+
+// Replacement says that a machine has to be undeployed and created again. Its instances stay in the model.
+type Replacement struct {
+	Reason string
+	// Stateless means that a second machine can run beside it, because it has no volume and no fixed port.
+	Stateless bool
+}
+
+// replaces reports whether the plan replaces the machine at a path.
+func (m *maker) replaces(path string) bool {
+	_, replaced := m.want.Replace[path]
+	return replaced && !m.goes(path)
+}
+
+// markReplaced records that the instances of the replaced machines get the new version.
+func (m *maker) markReplaced() {
+	for path := range model.Walk(m.have.Instances) {
+		if len(m.want.Replace) > 0 && m.replaces(m.machineOf(path)) && !m.goes(path) {
+			m.upgraded[path] = true
+		}
+	}
+}
+
+// overlapLines returns the lines that let a temporary machine serve while the only one of an image is replaced. That
+// needs callers who follow their imports, as balancers do. Other images call it by its name, or remember its address.
+func overlapLines(want Want, have Have, lines []rollout.Line) (added []rollout.Line) {
+	g, count := want.App.Graph, map[string]int{}
+	for _, s := range have.Statuses {
+		count[s.Component]++
+	}
+	for _, s := range have.Statuses {
+		p := g.Policy(s.Component)
+		named := func(l rollout.Line) bool { return rollout.Is(g, s.Component, l.Subject.Type) }
+		if !want.Replace[model.Parent(s.Path)].Stateless || !p.Image || p.Job || count[s.Component] > 1 ||
+			s.State != lifecycle.DeployedStarted || slices.ContainsFunc(lines, named) || !onlyFollowed(g, s.Component, count) {
+			continue
+		}
+		subject, one := rollout.Subject{Type: s.Component}, rollout.Amount{N: 1}
+		added = append(added, rollout.Line{Kind: rollout.Surge, Subject: subject, Amount: one})
+	}
+	return added
+}
+
+// onlyFollowed reports whether a component has importers, and none of them is an image. count has the numbers of
+// instances.
+func onlyFollowed(g *model.Graph, component string, count map[string]int) (imported bool) {
+	prefixes := bind.Prefixes(g, g.Component(component))
+	for _, c := range g.Components() {
+		imports := slices.ContainsFunc(bind.Needs(g, c), func(n bind.Need) bool { return slices.Contains(prefixes, n.Prefix) })
+		if imports && count[c.Name] > 0 && g.Policy(c.Name).Image {
+			return false
+		}
+		imported = imported || imports && count[c.Name] > 0
+	}
+	return imported
+}
+
+// replaceUnits writes the replacement of machines as one phase. starts are those of their instances.
+func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
+	e := entry{verb: "replace", of: member{group: g}, reason: units[0].reason, started: units[0].after}
+	w.phase(e, units, func() {
+		w.undeployMachines(units)
+		for _, a := range starts {
+			m := w.members[a.Member]
+			w.batch(func() {
+				for _, u := range m.group.units[a.From:a.To] {
+					path := m.in(u).path
+					w.step(Step{Kind: Start, Path: path, Reason: u.reason, Gate: true, Op: manager.StartAlone{Path: path, Upgrade: true}})
+					w.started[path] = true
+				}
+			})
+		}
+	})
+}
+
+// undeployMachines undeploys machines that are replaced. The manager drains and stops their software first.
+func (w *writer) undeployMachines(units []*unit) {
+	w.batch(func() {
+		for _, u := range units {
+			op := manager.Request{Path: u.top().path, State: lifecycle.NotDeployed}
+			w.step(Step{Kind: Undeploy, Path: op.Path, Reason: u.reason, Destroy: true, Op: op})
+		}
+	})
+}
