@@ -1,13 +1,14 @@
 package docker
 
 import (
-	"archive/tar"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"maps"
+	"net/netip"
 	"os"
 	"path"
 	"path/filepath"
@@ -21,6 +22,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/secretenv"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -56,31 +58,11 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	if there, err := e.machine(ctx, s.Key); err == nil || !absent(err) {
 		return there.seen(ctx, with), err
 	}
-	if with.agent != "" {
-		if with.agent, err = program(with.agent); err != nil {
-			return none, err
-		}
-	}
-	tag, err := e.Prepare(ctx, with.image, h.progress)
+	tag, err := h.prepare(ctx, e, s, &with)
 	if err != nil {
 		return none, err
 	}
-	if with.borrows, err = e.borrows(ctx, tag); err != nil {
-		return none, err
-	}
-	with.alone = with.borrows // the init process of the engine would be hidden by the mounted programs
-	if with.told, err = h.createUserDataFile(ctx, e, s); err != nil {
-		return none, err
-	}
-	if with.options.Mounts, err = e.keepAll(ctx, s.Key, with.volumes); err != nil {
-		return none, err
-	}
-	h.step("create the container")
-	_, made := e.createContainer(ctx, with.container(s, tag, e.shows(ctx)))
-	if lacksInit(made) {
-		with.alone = true
-		_, made = e.createContainer(ctx, with.container(s, tag, e.shows(ctx)))
-	}
+	made := h.createFor(ctx, e, s, with, tag)
 	if made != nil && !conflicts(made) {
 		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) { // another process destroys the machine
 			return none, &target.Error{Op: "create the machine", Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true, Err: made}
@@ -99,6 +81,53 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	return there.seen(ctx, with), err
 }
 
+// prepare gets what the container of a machine needs, and returns its image.
+func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *settings) (tag string, err error) {
+	if with.agent != "" {
+		if with.agent, err = program(with.agent); err != nil {
+			return "", err
+		}
+	}
+	if tag, err = h.imageFor(ctx, e, *with); err != nil {
+		return "", err
+	}
+	if with.runsImage() {
+		with.address, err = h.fixedAddress(ctx, e, with.network, s.Key)
+	} else {
+		with.borrows, err = e.borrows(ctx, tag)
+	}
+	if err != nil {
+		return "", err
+	}
+	with.alone = with.borrows // the init process of the engine would be hidden by the mounted programs
+	if with.told, err = h.createUserDataFile(ctx, e, s); err != nil {
+		return "", err
+	}
+	own, err := e.keepAll(ctx, s.Key, with.volumes)
+	if err != nil {
+		return "", err
+	}
+	others, err := e.mounts(ctx, s.Key, with.mounts)
+	own = append(own, others...)
+	with.options.Mounts = append(own, h.inheritedVolumes(s.Key, own)...)
+	return tag, err
+}
+
+// createFor creates the container of a machine.
+func (h *Handler) createFor(ctx context.Context, e *Engine, s target.Spec, with settings, tag string) error {
+	if slices.ContainsFunc(with.mounts, func(v image.Volume) bool { return v.Kind == image.Named }) {
+		h.filling.Lock()
+		defer h.filling.Unlock()
+	}
+	h.step("create the container")
+	_, err := e.createContainer(ctx, with.container(s, tag, e.shows(ctx)))
+	if lacksInit(err) {
+		with.alone = true
+		_, err = e.createContainer(ctx, with.container(s, tag, e.shows(ctx)))
+	}
+	return err
+}
+
 // createContainer creates a container. An engine goes on with a creation whose request is cancelled, so its end is
 // awaited for a while: the caller can then find the container and remove it.
 func (e *Engine) createContainer(ctx context.Context, o client.ContainerCreateOptions) (client.ContainerCreateResult, error) {
@@ -115,8 +144,11 @@ func (e *Engine) createContainer(ctx context.Context, o client.ContainerCreateOp
 func (s settings) container(m target.Spec, tag string, near bool) client.ContainerCreateOptions {
 	k := m.Key
 	o := client.ContainerCreateOptions{Name: k.Name(nameLimit), Config: &container.Config{
-		Image: tag, Hostname: k.Name(nameLimit), Env: s.environment(k, m.Secrets), Labels: m.Labels(), ExposedPorts: network.PortSet{}, User: "root",
+		Image: tag, Hostname: cmp.Or(s.hostname, k.Name(nameLimit)), Env: s.environment(k, m.Secrets),
+		Labels: map[string]string{}, ExposedPorts: network.PortSet{}, User: "root",
 	}}
+	maps.Copy(o.Config.Labels, s.labels)
+	maps.Copy(o.Config.Labels, m.Labels())
 	o.Config.Labels[LabelRole], o.Config.Labels[LabelDeployment] = "machine", k.Domain
 	host := s.options
 	host.NetworkMode, host.PortBindings = container.NetworkMode(s.network), network.PortMap{}
@@ -150,11 +182,22 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	}
 	if mode := host.NetworkMode; mode.IsUserDefined() {
 		o.NetworkingConfig = &network.NetworkingConfig{EndpointsConfig: map[string]*network.EndpointSettings{
-			s.network: {Aliases: []string{alias(k)}},
+			s.network: endpoint(append([]string{alias(k)}, s.aliases...), s.address),
 		}}
 	}
-	o.HostConfig = &host
+	if o.HostConfig = &host; s.runsImage() {
+		s.adaptToImage(&o, k)
+	}
 	return o
+}
+
+// endpoint describes a container in its network. The engine chooses the address if it is zero.
+func endpoint(names []string, address netip.Addr) *network.EndpointSettings {
+	end := &network.EndpointSettings{Aliases: names}
+	if address.IsValid() {
+		end.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: address}
+	}
+	return end
 }
 
 // parent is the init process of a machine if the engine has none. It forwards the signal to end and reaps ended
@@ -180,6 +223,9 @@ func lacksInit(err error) bool {
 // inside returns the path of the agent's program in a machine. The file name is kept because some programs depend on
 // it.
 func (s settings) inside() string {
+	if s.runsImage() {
+		return path.Join(imageAgentFolder, path.Base(s.agent))
+	}
 	if s.borrows { // the usual folder is mounted from the host, so nothing can be mounted there
 		return path.Join("/opt", path.Base(s.agent))
 	}
@@ -211,36 +257,6 @@ func (s settings) environment(k target.Key, secrets []string) []string {
 	slices.Sort(list)
 	return list
 }
-
-// shows reports whether the engine can mount files of this host. If not, they are copied. An engine behind a socket
-// may run in a virtual machine (Docker Desktop) or next to this process's own container; its host name then differs.
-// With SELinux, containers cannot read the files of this process.
-func (e *Engine) shows(ctx context.Context) bool {
-	e.look(ctx)
-	return e.shown
-}
-
-// renames reports whether root in containers is another user on this host, who cannot read the files of this process.
-func (e *Engine) renames(ctx context.Context) bool {
-	e.look(ctx)
-	return e.others
-}
-
-// look asks the engine once how it accesses the files of this host. If the engine does not answer, files are copied.
-func (e *Engine) look(ctx context.Context) {
-	e.files.Do(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout) // the answer is used by later calls too
-		defer cancel()
-		info, err := e.api.Info(ctx, client.InfoOptions{})
-		here, unnamed := os.Hostname()
-		guarded := slices.ContainsFunc(info.Info.SecurityOptions, func(o string) bool { return strings.HasPrefix(o, "name=selinux") })
-		e.shown = near(e.host) && err == nil && unnamed == nil && info.Info.Name == here && !guarded
-		e.others = err != nil || slices.Contains(info.Info.SecurityOptions, "name=userns")
-	})
-}
-
-// near reports whether an address is a socket of this host.
-func near(host string) bool { return strings.HasPrefix(host, "unix://") }
 
 // inspected is the state of a container.
 type inspected struct {
@@ -349,44 +365,17 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 			return err
 		}
 	}
-	h.step("start the container")
-	_, err := e.api.ContainerStart(ctx, there.ID, client.ContainerStartOptions{})
-	return err
-}
-
-// file is a file to copy into a container.
-type file struct {
-	path string
-	mode int64
-	text io.Reader
-	size int64
-}
-
-// put copies files into a container, with their parent folders. The container may be running or not.
-func (e *Engine) put(ctx context.Context, id string, files ...file) error {
-	read, write := io.Pipe()
-	go func() { write.CloseWithError(archive(write, files)) }()
-	_, err := e.api.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: read})
-	read.CloseWithError(context.Canceled) // ends the writer in any case
-	return err
-}
-
-func archive(w io.Writer, files []file) error {
-	out := tar.NewWriter(w)
-	for _, f := range files {
-		dir := tar.Header{Typeflag: tar.TypeDir, Name: strings.TrimPrefix(path.Dir(f.path), "/") + "/", Mode: 0o755}
-		if err := out.WriteHeader(&dir); err != nil {
-			return err
-		}
-		head := tar.Header{Typeflag: tar.TypeReg, Name: strings.TrimPrefix(f.path, "/"), Mode: f.mode, Size: f.size, ModTime: time.Unix(0, 0)}
-		if err := out.WriteHeader(&head); err != nil {
-			return err
-		}
-		if _, err := io.Copy(out, f.text); err != nil {
-			return err
+	if there.State.Status == container.StateCreated {
+		if err := h.restoreData(ctx, there); err != nil {
+			return fmt.Errorf("restore the data of the machine that it replaces: %w", err)
 		}
 	}
-	return out.Close()
+	h.step("start the container")
+	if _, err := e.api.ContainerStart(ctx, there.ID, client.ContainerStartOptions{}); err != nil {
+		return err
+	}
+	h.forgetPredecessor(there.key)
+	return nil
 }
 
 // Observe implements target.Handler (TG-110). If the engine does not answer, the machine is Unknown with an error,
@@ -445,8 +434,7 @@ func (h *Handler) destroy(ctx context.Context, with settings, k target.Key) erro
 	}
 	there, err := e.settled(ctx, k)
 	if err == nil {
-		h.step("remove the container")
-		err = e.remove(ctx, there.ID)
+		err = h.retire(ctx, there)
 	}
 	if err != nil && !absent(err) {
 		return err
@@ -482,12 +470,17 @@ func (h *Handler) createUserDataFile(ctx context.Context, e *Engine, s target.Sp
 	return name, nil
 }
 
-// remove removes a container. It removes only one at a time, because engines miscount the containers of a network
-// when several leave it at the same time, and then never delete the network.
+// remove removes a container with its anonymous volumes.
 func (e *Engine) remove(ctx context.Context, id string) error {
+	return e.removeContainer(ctx, id, true)
+}
+
+// removeContainer removes a container. It removes only one at a time, because engines miscount the containers of a network
+// when several leave it at the same time, and then never delete the network.
+func (e *Engine) removeContainer(ctx context.Context, id string, volumes bool) error {
 	e.leaving.Lock()
 	defer e.leaving.Unlock()
-	_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+	_, err := e.api.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: volumes})
 	return err
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -37,6 +38,8 @@ const (
 	keyRecipes  = "docker.recipes"
 	keyRun      = "docker.option.run.<option>"
 	keyEnv      = "docker.option.env.<NAME>"
+	keyMount    = model.DockerMountPrefix + "<FOLDER>"
+	keyLabel    = model.DockerLabelPrefix + "<NAME>"
 )
 
 // The values of the property docker.recipes. Recipes really run in the container unless the user changes that.
@@ -53,6 +56,9 @@ type Handler struct {
 	sharedDir string // see WithSharedDir
 	// step is called before each change on the engine. Tests end the process there (TG-111, TG-120).
 	step func(what string)
+
+	// filling is held while a container with a shared volume is created, because the engine then copies files into it.
+	filling sync.Mutex
 
 	mu        sync.Mutex
 	engines   map[string]*Engine // by endpoint
@@ -135,6 +141,13 @@ type settings struct {
 	recipes  string
 	options  container.HostConfig
 	env      map[string]string
+
+	imageID  string // set if the machine runs the image of a component
+	mounts   []image.Volume
+	hostname string
+	aliases  []string
+	labels   map[string]string
+	address  netip.Addr // zero if the engine chooses one
 }
 
 // published is a port of the machine that is also open on the engine's host.
@@ -149,6 +162,8 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	s := settings{
 		endpoint: r.Text(keyEndpoint), network: r.Text(keyNetwork), agent: r.Text(keyAgent), args: strings.Fields(r.Text(keyArgs)),
 		recipes: r.OneOf(keyRecipes, really, pretend), env: r.Family(keyEnv),
+		imageID: r.Text(model.DockerImageID), mounts: parseMounts(r),
+		hostname: r.Text(model.DockerHostname), aliases: r.List(model.DockerAliases), labels: r.Family(keyLabel),
 	}
 	s.image = MachineImage(r.Text(keyImage), r.List(keyPackages))
 	if name := r.Text(keyImage); r.Bool(keyGenerate) && name != "" {

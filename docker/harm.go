@@ -7,7 +7,6 @@ import (
 	"net/netip"
 
 	"github.com/moby/moby/api/types/container"
-	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/runtime/target"
@@ -43,7 +42,7 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 		case target.Unplug:
 			err = h.unplug(ctx, c, with.network)
 		case target.Plug:
-			err = h.plug(ctx, c, with.network)
+			err = h.plug(ctx, c, with.network, with.aliases)
 		default:
 			err = fmt.Errorf("%s: %w", what, errors.ErrUnsupported)
 		}
@@ -106,7 +105,7 @@ func (h *Handler) unplug(ctx context.Context, c inspected, name string) error {
 }
 
 // plug reconnects a container to its network, with its old address if that is known and free.
-func (h *Handler) plug(ctx context.Context, c inspected, name string) error {
+func (h *Handler) plug(ctx context.Context, c inspected, name string, aliases []string) error {
 	if c.NetworkSettings.Networks[name] != nil {
 		return nil
 	}
@@ -115,10 +114,7 @@ func (h *Handler) plug(ctx context.Context, c inspected, name string) error {
 	delete(h.unplugged, c.ID)
 	h.mu.Unlock()
 	connect := func(at netip.Addr) error {
-		end := &network.EndpointSettings{Aliases: []string{alias(c.key)}}
-		if at.IsValid() {
-			end.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: at}
-		}
+		end := endpoint(append([]string{alias(c.key)}, aliases...), at)
 		_, err := c.engine.api.NetworkConnect(ctx, name, client.NetworkConnectOptions{Container: c.ID, EndpointConfig: end})
 		return err
 	}

@@ -104,7 +104,7 @@ var mayReach = []importRule{
 		runtime/plan/...
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
-		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
+		model/... runtime/agentd/pid1 runtime/bus runtime/target docker/hostimage docker/aptconfig internal/i18n internal/targetkeys`},
 	{"docker/aptconfig", leaf, ""},
 	{"docker/hostimage", leaf, ""},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `

@@ -1,0 +1,132 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net/netip"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/api/types/network"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// imageAgentFolder has the agent in a machine that runs an image as it is. No image has that folder.
+const imageAgentFolder = "/.roboconf"
+
+// sharedScope stands for the machine in the names and labels of volumes that machines share.
+const sharedScope = "/"
+
+// runsImage reports whether the machine runs the image of a component.
+func (s settings) runsImage() bool { return s.imageID != "" }
+
+// imageFor returns the image of a new machine. That of a component was built before, and is never pulled now, because
+// its name may stand for another one by then.
+func (h *Handler) imageFor(ctx context.Context, e *Engine, s settings) (string, error) {
+	if !s.runsImage() || s.image.On != nil {
+		return e.Prepare(ctx, s.image, h.progress)
+	}
+	if named, err := e.api.ImageInspect(ctx, s.image.Tag); err == nil && named.ID == s.imageID {
+		return s.image.Tag, nil
+	}
+	if there, err := e.Has(ctx, s.imageID); err != nil || there {
+		return s.imageID, err
+	}
+	return "", &target.Error{
+		Op: "create the machine", Target: Name, Class: target.NotFound,
+		Err: fmt.Errorf("the engine does not have the image %s any more", s.image.Tag), Advice: "apply the files again, which builds it",
+	}
+}
+
+// adaptToImage changes the request for a machine so that it needs nothing of its image, and so that what the image says
+// is done by the agent for the program, not by the engine for the agent.
+func (s settings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
+	c, host := o.Config, o.HostConfig
+	c.User, c.StopSignal, c.Healthcheck = "0:0", "SIGTERM", &container.HealthConfig{Test: []string{"NONE"}}
+	c.Entrypoint, c.Env = append([]string{s.inside()}, s.args...), append(c.Env, pid1.Variable+"=1")
+	c.Hostname = cmp.Or(s.hostname, alias(k)) // programs such as RabbitMQ file their data under it
+	host.Init = new(false)
+	if host.ReadonlyRootfs {
+		host.Mounts = append(slices.Clip(host.Mounts), mount.Mount{Type: mount.TypeVolume, Target: agentData})
+	}
+}
+
+// mounts returns the folders of the host and the shared volumes of a machine, and creates missing ones.
+func (e *Engine) mounts(ctx context.Context, k target.Key, volumes []image.Volume) (list []mount.Mount, err error) {
+	for _, v := range volumes {
+		m := mount.Mount{Type: mount.TypeBind, Source: v.Source, Target: v.Target, ReadOnly: v.ReadOnly}
+		if v.Kind == image.Named {
+			made, err := e.keepAll(ctx, target.Key{Domain: k.Domain, App: k.App, Scope: sharedScope}, []kept{{v.Source, v.Target}})
+			if err != nil {
+				return nil, err
+			}
+			m.Type, m.Source, m.VolumeOptions = mount.TypeVolume, made[0].Source, &mount.VolumeOptions{NoCopy: v.NoCopy}
+		} else if _, err := os.Stat(v.Source); errors.Is(err, fs.ErrNotExist) { // as Compose does, but not for root
+			if err := os.MkdirAll(v.Source, 0o755); err != nil {
+				return nil, &target.Error{Op: "create the machine", Target: Name, Scope: k.Scope, Class: target.Invalid, Err: err}
+			}
+		}
+		list = append(list, m)
+	}
+	return list, nil
+}
+
+// parseMounts parses the properties that begin with model.DockerMountPrefix.
+func parseMounts(r *target.Reader) (list []image.Volume) {
+	mounts := r.Family(keyMount)
+	for _, folder := range slices.Sorted(maps.Keys(mounts)) {
+		v, err := image.ParseVolume(mounts[folder])
+		if err != nil || v.Kind == image.Anonymous || v.Kind == image.Bind && !path.IsAbs(v.Source) {
+			r.Wrong(strings.TrimSuffix(keyMount, "<FOLDER>")+folder, "must be NAME:FOLDER, or PATH:FOLDER with an absolute path")
+			continue
+		}
+		list = append(list, v)
+	}
+	return list
+}
+
+// fixedAddress returns the address that all machines at a path get, because programs such as nginx remember addresses.
+// It is in the upper half of the network, which the engine assigns last. It is zero if the network allows none.
+func (h *Handler) fixedAddress(ctx context.Context, e *Engine, networkName string, k target.Key) (netip.Addr, error) {
+	if h.sharedDir == "" {
+		return netip.Addr{}, nil
+	}
+	there, err := e.api.NetworkInspect(ctx, networkName, client.NetworkInspectOptions{})
+	at := slices.IndexFunc(there.Network.IPAM.Config, func(c network.IPAMConfig) bool { return c.Gateway.Is4() })
+	if err != nil || at < 0 || there.Network.Labels[LabelDeployment] == "" {
+		return netip.Addr{}, err
+	}
+	subnet := there.Network.IPAM.Config[at].Subnet
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	own, used := h.keptFile(k, ".address"), map[netip.Addr]bool{last(subnet): true}
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(own), "*.address")) // the pattern is valid
+	for _, file := range files {
+		text, _ := os.ReadFile(file) // then it is assigned again
+		address, _ := netip.ParseAddr(string(text))
+		if used[address] = true; file == own && subnet.Contains(address) {
+			return address, nil
+		}
+	}
+	lowerHalf := netip.PrefixFrom(subnet.Addr(), subnet.Bits()+1)
+	for address := last(lowerHalf).Next().Next(); address.Less(last(subnet)); address = address.Next() {
+		if !used[address] {
+			return address, errors.Join(os.MkdirAll(filepath.Dir(own), 0o700), atomicfile.Write(own, []byte(address.String()), 0o600))
+		}
+	}
+	return netip.Addr{}, nil
+}

@@ -1,0 +1,213 @@
+package docker
+
+import (
+	"archive/tar"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// A machine that is replaced passes its data on to the next one at its path: the data folders of its instances, and
+// the volumes that the engine made for its image. They wait in files of this host, so a crash in between loses nothing.
+const (
+	replacedSuffix = ".replaced" // has the generation of the machine that is replaced
+	dataSuffix     = ".tar"
+	volumesSuffix  = ".volumes" // has the names of volumes by their folders
+
+	dataFolder = agentData + "/data"
+)
+
+// anonymous matches the names that engines give to volumes.
+var anonymous = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+// keptFile returns a file that belongs to all machines at a path.
+func (h *Handler) keptFile(k target.Key, suffix string) string {
+	k.Gen = 0
+	return filepath.Join(h.sharedDir, "kept", k.Name(nameLimit)+suffix)
+}
+
+// KeepData makes the destruction of a machine keep its data for the next one at its path.
+func (h *Handler) KeepData(k target.Key) error {
+	file := h.keptFile(k, replacedSuffix)
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return atomicfile.Write(file, fmt.Append(nil, k.Gen), 0o600)
+}
+
+func (h *Handler) isReplaced(k target.Key) bool {
+	gen, err := os.ReadFile(h.keptFile(k, replacedSuffix))
+	return h.sharedDir != "" && err == nil && string(gen) == fmt.Sprint(k.Gen)
+}
+
+// retire removes the container of a machine. Its anonymous volumes stay if it is replaced.
+func (h *Handler) retire(ctx context.Context, c inspected) error {
+	volumes, replaced := map[string]string{}, h.isReplaced(c.key)
+	var unused []string
+	for _, m := range c.Mounts {
+		switch {
+		case m.Type != mount.TypeVolume || !anonymous.MatchString(m.Name):
+		case replaced && m.Destination != agentData:
+			volumes[m.Destination] = m.Name
+		default:
+			unused = append(unused, m.Name)
+		}
+	}
+	if replaced && c.State.Status != container.StateCreated { // otherwise the files of its predecessor still hold
+		text, _ := json.Marshal(volumes) // texts can be encoded
+		err := errors.Join(h.saveData(ctx, c), atomicfile.Write(h.keptFile(c.key, volumesSuffix), text, 0o600))
+		if err != nil {
+			return fmt.Errorf("keep the data for the next machine: %w", err)
+		}
+	}
+	h.step("remove the container")
+	if err := c.engine.removeContainer(ctx, c.ID, !replaced); err != nil {
+		return err
+	}
+	for _, name := range unused { // the engine leaves those that the container got by their names
+		_, _ = c.engine.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
+	}
+	return nil
+}
+
+// saveData copies the data folders of a machine to this host, unless they are on a volume that stays.
+func (h *Handler) saveData(ctx context.Context, c inspected) error {
+	if slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
+		return strings.HasPrefix(dataFolder+"/", m.Destination+"/") && !anonymous.MatchString(m.Name)
+	}) {
+		return nil
+	}
+	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: dataFolder})
+	if absent(err) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer got.Content.Close()
+	name := h.keptFile(c.key, dataSuffix)
+	out, err := os.OpenFile(name+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	files, err := relocate(out, got.Content, agentData[1:])
+	if err = errors.Join(err, out.Sync(), out.Close()); err != nil || files == 0 {
+		return errors.Join(err, os.Remove(out.Name()))
+	}
+	return os.Rename(out.Name(), name)
+}
+
+// relocate copies an archive, and puts its entries below a folder. It returns how many of them are not folders.
+func relocate(to io.Writer, from io.Reader, folder string) (files int, err error) {
+	in, out := tar.NewReader(from), tar.NewWriter(to)
+	for {
+		head, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			return files, out.Close()
+		} else if err != nil {
+			return files, err
+		}
+		if head.Name, head.Format = path.Join(folder, head.Name), tar.FormatPAX; head.Typeflag == tar.TypeLink {
+			head.Linkname = path.Join(folder, head.Linkname)
+		}
+		if head.Typeflag != tar.TypeDir {
+			files++
+		}
+		if err := out.WriteHeader(head); err != nil {
+			return files, err
+		}
+		if _, err := io.Copy(out, in); err != nil {
+			return files, err
+		}
+	}
+}
+
+// inheritedVolumes returns the volumes of the machine that a new one replaces, except where it has another mount.
+func (h *Handler) inheritedVolumes(k target.Key, others []mount.Mount) (list []mount.Mount) {
+	if h.sharedDir == "" {
+		return nil
+	}
+	for folder, name := range readVolumes(h.keptFile(k, volumesSuffix)) {
+		if !slices.ContainsFunc(others, func(m mount.Mount) bool { return m.Target == folder }) {
+			list = append(list, mount.Mount{Type: mount.TypeVolume, Source: name, Target: folder})
+		}
+	}
+	return list
+}
+
+func readVolumes(file string) (volumes map[string]string) {
+	text, _ := os.ReadFile(file) // it only exists during a replacement
+	_ = json.Unmarshal(text, &volumes)
+	return volumes
+}
+
+// restoreData copies the data folders of the machine that a new one replaces into it.
+func (h *Handler) restoreData(ctx context.Context, c inspected) error {
+	data, err := os.Open(h.keptFile(c.key, dataSuffix))
+	if errors.Is(err, fs.ErrNotExist) || h.sharedDir == "" {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer data.Close()
+	h.step("restore the data")
+	_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: data})
+	return err
+}
+
+// forgetPredecessor deletes what a machine has taken over, once it runs.
+func (h *Handler) forgetPredecessor(k target.Key) {
+	if h.sharedDir != "" { // they are usually missing
+		_, _ = os.Remove(h.keptFile(k, dataSuffix)), os.Remove(h.keptFile(k, volumesSuffix))
+	}
+}
+
+// RemoveKept removes the volumes of replaced machines that got no successor.
+func (h *Handler) RemoveKept(ctx context.Context, e *Engine) {
+	files, _ := filepath.Glob(filepath.Join(h.sharedDir, "kept", "*"+volumesSuffix)) // the pattern is valid
+	for _, file := range files {
+		for _, name := range readVolumes(file) {
+			_, _ = e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{}) // it may be gone
+		}
+	}
+}
+
+// HasOtherImage reports whether the name of the image of a machine stands for another one by now.
+func (h *Handler) HasOtherImage(ctx context.Context, s target.Spec) (bool, error) {
+	with, _ := h.read(s.Properties) // Check reports errors
+	if with.runsImage() || s.Properties[keyImage] == "" || with.image.ofHost() {
+		return false, nil
+	}
+	e, err := h.engine(ctx, with.endpoint)
+	if err != nil {
+		return false, err
+	}
+	there, err := e.machine(ctx, s.Key)
+	if err != nil {
+		return false, ignoreAbsent(err)
+	}
+	named, err := e.api.ImageInspect(ctx, with.image.Tag)
+	return err == nil && named.ID != there.Image, ignoreAbsent(err)
+}
+
+func ignoreAbsent(err error) error {
+	if absent(err) {
+		return nil
+	}
+	return err
+}
