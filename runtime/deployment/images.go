@@ -2,8 +2,20 @@ package deployment
 
 import (
 	"crypto/sha256"
+	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
+	"os"
 	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // ModelFolder is the name of the folder that has the model of a project.
@@ -24,4 +36,127 @@ func LockPath(root, source, environment string) string {
 	}
 	sum := sha256.Sum256([]byte(In(source, environment)))
 	return filepath.Join(filepath.Dir(root), "builds", fmt.Sprintf("%x.json", sum[:12]))
+}
+
+// readLock returns the last build of the files in a folder. A release and an upload bring their own.
+func readLock(root, dir, environment string) (l template.Lock, err error) {
+	file := LockPath(root, dir, environment)
+	if !platform.IsFile(file) {
+		file = filepath.Join(dir, template.LockFile)
+	}
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return l, nil
+	} else if err == nil {
+		err = json.Unmarshal(text, &l)
+	}
+	if l.Format > template.LockFormat {
+		err = errNewer
+	}
+	if err != nil {
+		return l, fmt.Errorf("read %s: %w", file, err)
+	}
+	return l, nil
+}
+
+// runsImages reports whether the machines of the deployment get the images of their components.
+func (f *Record) runsImages() bool { return f.Platform().Containers && f.Recipes == Run }
+
+// completed returns the template of the files in a folder with the changes of the environment, and with the images that
+// were built for it.
+func (f *Record) completed(t *template.Template, dir string) (*template.Template, error) {
+	t, err := inEnvironment(t, dir, f.Environment)
+	if err != nil || len(t.Images) == 0 || !f.runsImages() {
+		return t, err
+	}
+	l, err := readLock(filepath.Dir(f.Dir), dir, f.Environment)
+	if err != nil {
+		return nil, err
+	}
+	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 {
+		return nil, api.ErrRefused.Errorf("the image of %s is not built from these files; roboconf up, roboconf push and "+
+			"the workbench build it before they make a plan", api.Few(unbuilt))
+	}
+	return t.WithImages(l), nil
+}
+
+// keepLock stores the build of a template with the files of its release, so that a return to it builds nothing.
+func keepLock(t *template.Template, release string) error {
+	if t.Lock.Format == 0 {
+		return nil
+	}
+	file := filepath.Join(release, template.LockFile)
+	text, err := json.Marshal(t.Lock)
+	if err = errors.Join(err, os.MkdirAll(filepath.Dir(file), 0o700)); err != nil {
+		return err
+	}
+	return writePrivate(file, text)
+}
+
+// reviewImages adds to a plan what its platform cannot do with the images and the keys of containers.
+func (f *Record) reviewImages(where platform.Provider, c *Plan) {
+	t := c.from
+	if f.Recipes != Run {
+		return
+	}
+	if !f.Platform().Containers {
+		for _, component := range t.UsedImages() {
+			s, key := t.Images[component], image.KeyImage
+			if s.Values[image.KeyBuild] != "" {
+				key = image.KeyBuild
+			}
+			c.Blockers = append(c.Blockers, fmt.Sprintf("%s:%d: the key %s of %s needs containers, and these machines are none; "+
+				"use the lab with a container engine, Swarm or Kubernetes", s.File, s.Lines[key], key, component))
+		}
+	}
+	ignored, unseen := map[string]bool{}, map[string]bool{}
+	replacer, _ := where.(platform.Replacer)
+	for m := range platform.Machines(t.App) {
+		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
+		for key, value := range properties {
+			if f.Platform().Remote && !f.Platform().Containers && value != "" && platform.OnlyForContainers(key) {
+				ignored[key] = true
+			}
+		}
+		for _, path := range platform.HostPaths(properties) {
+			if replacer != nil && (!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(f.Dir), f.Source, f.Environment))) {
+				unseen[path] = true
+			}
+		}
+	}
+	if len(ignored) > 0 {
+		c.Notes = append(c.Notes, "warning: these machines are no containers, and ignore "+
+			strings.Join(slices.Sorted(maps.Keys(ignored)), ", "))
+	}
+	if len(unseen) > 0 && len(t.Images) > 0 {
+		c.Blockers = append(c.Blockers, "the key volumes mounts "+api.Few(slices.Sorted(maps.Keys(unseen)))+
+			", but the engine is on another host; copy these files into the image, or use a named volume")
+	}
+}
+
+// outsideProject returns the properties of a machine without the mounts of its own project, which need no consent.
+func outsideProject(properties map[string]string, source string) map[string]string {
+	project := resolved(ProjectOf(source))
+	properties = maps.Clone(properties)
+	for key, path := range platform.HostPaths(properties) {
+		if inner, err := filepath.Rel(project, resolved(path)); err == nil && filepath.IsLocal(inner) && source != "" {
+			delete(properties, key)
+		}
+	}
+	return properties
+}
+
+// resolved returns a path without the links in the part of it that exists.
+func resolved(path string) string {
+	if real, err := filepath.EvalSymlinks(path); err == nil {
+		return real
+	} else if path == filepath.Dir(path) {
+		return path
+	}
+	if target, err := os.Readlink(path); err == nil && filepath.IsAbs(target) { // its target would be created
+		return target
+	} else if err == nil {
+		return filepath.Join(resolved(filepath.Dir(path)), target)
+	}
+	return filepath.Join(resolved(filepath.Dir(path)), filepath.Base(path))
 }

@@ -96,17 +96,18 @@ func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, disp
 func (s *Running) createFrom(ctx context.Context, t *template.Template, description string) error {
 	s.updating <- struct{}{}
 	defer s.unlockUpdates()
-	t, err := inEnvironment(t, s.Source, s.Environment)
+	f := s.Current()
+	t, err := f.completed(t, s.Source)
 	if err != nil {
 		return err
 	}
-	first := Plan{New: true, from: t, release: releasePlan{content: contentOf(t)}}
+	first := Plan{New: true, from: t, named: t, release: releasePlan{content: contentOf(t)}}
 	_, err = s.keepRelease(first, api.CallerOf(ctx).Name)
 	if err == nil {
 		err = s.writeDurations(t.App)
 	}
 	if err == nil {
-		_, err = s.defineTargets(ctx, t, false)
+		_, err = s.defineTargets(ctx, first, false)
 	}
 	if err == nil {
 		err = s.Do(ctx, manager.Create{Template: t.App, Description: description, Recipes: managerd.RecipesOf(t)})
@@ -159,7 +160,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		return path != "" && i.Name != root && !exists["/"+i.Name]
 	})
 	stored := f.storedSecrets(t.App)
-	c := Plan{Uses: slices.Concat(hostUses(s.provider, t), secretUses(stored))}
+	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source), secretUses(stored))}
 	_, c.Blockers = f.previewExpiry(time.Now())
 	if estimator, is := s.provider.(platform.Estimator); is {
 		e, err := estimator.Estimate(ctx, s.Source, t, func(path string) bool { return exists[path] })

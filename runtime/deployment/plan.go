@@ -176,7 +176,7 @@ func (f *Record) makePlan(
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
 	c.named = asDeployed(t, app)
 	stored := f.storedSecrets(t.App)
-	c.Uses = slices.Concat(hostUses(where, t), secretUses(stored), f.mailUses())
+	c.Uses = slices.Concat(hostUses(where, t, f.Source), secretUses(stored), f.mailUses())
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
@@ -184,18 +184,21 @@ func (f *Record) makePlan(
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
-	c.Diff, c.Warnings = f.difference(t, app, files), f.warnings()
+	replaced, err := f.replacements(ctx, where, c.named, app)
+	if err != nil {
+		return c, err
+	}
+	c.Diff, c.Warnings = f.difference(t, app, files, replaced), f.warnings()
 	if c.Diff.Conflict != nil {
 		c.Blockers = []string{c.Diff.Conflict.Headline()}
 		return c, nil
 	}
 	c.addSurge()
 	f.planLimits(&c, app)
-	var err error
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
-	if maker, is := where.(platform.ImageMaker); is && has(plan.Create, plan.Add) {
+	if maker, is := where.(platform.ImageMaker); is && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
 		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
@@ -212,12 +215,20 @@ func (f *Record) makePlan(
 		f.review(ctx, where, &c, app)
 	}
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
-	c.priceAdvice, c.left = f.priceAdvice(where), f.timeLeft(c.New, time.Now())
-	c.secrets, c.unused = secretsOf(where, t, stored), f.unusedImages(t)
+	c.secrets = secretsOf(where, t, stored)
+	f.annotate(where, &c)
+	return c, err
+}
+
+// annotate adds the notes and the blockers that do not depend on new machines.
+func (f *Record) annotate(where platform.Provider, c *Plan) {
+	t, app := c.from, c.Before
+	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
+	f.reviewImages(where, c)
 	c.Notes = slices.Concat(c.Notes, t.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
-	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(c))
+	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c))
 	_, upgrades := where.(platform.AgentUpgrader)
-	checkAgents(&c, app, upgrades)
+	checkAgents(c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.Blockers = append(c.Blockers, api.NoInstances)
 	}
@@ -226,12 +237,14 @@ func (f *Record) makePlan(
 		others, _ := f.OnHost().List() // some may be damaged
 		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
 	}
-	return c, err
 }
 
 // difference returns the steps from a deployment to its files.
-func (f *Record) difference(t *template.Template, app managerd.App, files releasePlan) plan.Plan {
+func (f *Record) difference(
+	t *template.Template, app managerd.App, files releasePlan, replaced map[string]plan.Replacement,
+) plan.Plan {
 	w := want(t, files.Wanted)
+	w.Replace = replaced
 	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
 	p := plan.Make(w, app.Have())
 	if files.resumes && (p.Conflict != nil || p.Phases != nil) {
@@ -288,7 +301,7 @@ func (s *Running) Create(ctx context.Context, c Plan) error {
 	if err := errors.Join(s.limit(ctx), s.request(ctx, c.Diff.Steps[0].Op)); err != nil {
 		return err
 	}
-	return s.associate(ctx, c.from)
+	return s.associate(ctx, c)
 }
 
 // stuckAfter is how long nothing may happen before instances that are not started count as stuck.
@@ -357,7 +370,22 @@ func mayProgress(g *model.Graph, list []manager.Status, still time.Duration) boo
 		asked := above && st.Failure == nil && (st.State == lifecycle.NotDeployed || st.State == lifecycle.DeployedStopped)
 		failed := st.SetupFailed || st.Failure != nil && st.Failure.Operation == manager.StartMachine
 		silent := st.Unknown || st.State == lifecycle.Problem && !failed
+		if st.Failure != nil && g != nil && g.Policy(st.Component).Image && !st.Machine {
+			return imageMayStart(st, list)
+		}
 		return st.State.Transitive() || st.Failure.Retried() || still < reconnectTimeout && (asked || st.Restarting || silent || arriving(g, list, st))
+	})
+}
+
+// imageMayStart reports whether an image that has failed is still waited for. Programs often fail until their database
+// serves, so it gets a try after the last start of another instance.
+func imageMayStart(st manager.Status, list []manager.Status) bool {
+	f := st.Failure
+	if f.Operation == lifecycle.Unready {
+		return false
+	}
+	return st.State.Transitive() || f.Retried() || !f.Next.IsZero() && slices.ContainsFunc(list, func(other manager.Status) bool {
+		return other.State == lifecycle.DeployedStarted && other.Since.After(f.Time.Add(-time.Second))
 	})
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -187,8 +188,8 @@ func (f *Record) checkElements(app *model.Application) error {
 }
 
 // associate uses the infrastructure of this deployment for all machines, whatever their own targets say.
-func (s *Running) associate(ctx context.Context, t *template.Template) error {
-	ids, err := s.defineTargets(ctx, t, false)
+func (s *Running) associate(ctx context.Context, c Plan) error {
+	ids, err := s.defineTargets(ctx, c, false)
 	for _, component := range slices.Sorted(maps.Keys(ids)) {
 		_, failed := s.manager.Do(ctx, s.Name, manager.Associate{Element: "@" + component, Target: ids[component]})
 		err = errors.Join(err, failed)
@@ -198,13 +199,18 @@ func (s *Running) associate(ctx context.Context, t *template.Template) error {
 
 // defineTargets defines a target for each machine component, and returns their ids by component. again means that they
 // probably exist, which saves a record of the journal for each.
-func (s *Running) defineTargets(ctx context.Context, t *template.Template, again bool) (ids map[string]string, err error) {
+func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids map[string]string, err error) {
 	ids = map[string]string{}
+	f, t, peers := s.Current(), p.from, peersOf(p)
 	for c, installer := range t.App.Graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
 			continue
 		}
-		id, failed := s.defineTarget(ctx, c.Name, t, again)
+		properties := f.sharedProperties(s.provider, t, c.Name, s.opt.Agent)
+		if peers != "" && f.runsImages() {
+			properties[platform.VariablePrefix+program.PeersVariable] = peers
+		}
+		id, failed := s.defineTarget(ctx, c.Name, properties, again)
 		if err = errors.Join(err, failed); failed == nil {
 			ids[c.Name] = id
 		}
@@ -225,18 +231,23 @@ func textOf(properties map[string]string) string {
 	return text.String()
 }
 
-// defineTarget defines the target for the machines of a component. Existing machines do not change.
-func (s *Running) defineTarget(ctx context.Context, component string, t *template.Template, again bool) (string, error) {
+// sharedProperties returns the properties that the manager stores for the machines of a component.
+func (f *Record) sharedProperties(
+	where platform.Provider, t *template.Template, component string, agent []string,
+) map[string]string {
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
-	var p map[string]string
-	if definer, is := s.provider.(platform.Definer); is {
-		p = definer.SharedProperties(own) // permit adds those of the environment
-	} else {
-		p = s.provider.Properties(manager.Machine{Component: component, Properties: own}, s.opt.Agent)
-		if s.Platform().Remote {
-			platform.ShareDescription(p, own)
-		}
+	if definer, is := where.(platform.Definer); is {
+		return definer.SharedProperties(own) // permit adds those of the environment
 	}
+	p := where.Properties(manager.Machine{Component: component, Properties: own}, agent)
+	if f.Platform().Remote {
+		platform.ShareDescription(p, own)
+	}
+	return p
+}
+
+// defineTarget defines the target for the machines of a component. Existing machines do not change.
+func (s *Running) defineTarget(ctx context.Context, component string, p map[string]string, again bool) (string, error) {
 	p["name"], p["handler"] = "machines of this host", s.provider.Handler().Describe().Handler
 	op := manager.SetTarget{Target: manager.Target{ID: s.targetID(component), Text: textOf(p), Properties: p}, Change: again}
 	_, err := s.manager.Do(ctx, "", op)
@@ -336,7 +347,7 @@ func secretsOf(p platform.Provider, t *template.Template, inValues []model.Secre
 		names[u.Ref.Name] = true
 	}
 	for m := range platform.Machines(t.App) {
-		m.Properties = template.DockerTarget(t.Targets, m.Component).Properties()
+		m.Properties = template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties()
 		for _, value := range p.Properties(m, nil) {
 			for _, r := range secret.References(value) {
 				if r.Kind == secret.Kept {

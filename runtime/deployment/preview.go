@@ -132,7 +132,10 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, w Wanted
 // readWanted reads the files that the deployment should have.
 func (f *Record) readWanted(w Wanted, app api.App) (files releasePlan, t *template.Template, err error) {
 	if files, err = f.locate(w, app); err == nil {
-		t, err = ReadTemplate(files.dir, f.Environment)
+		t, err = template.Read(files.dir)
+	}
+	if err == nil {
+		t, err = f.completed(t, files.dir)
 	}
 	if err == nil {
 		files.compare(t, app)

@@ -77,7 +77,7 @@ func (s *Running) planFor(ctx context.Context, w Wanted) (Plan, error) {
 	}
 	t, err := s.manager.LoadApart(ctx, files.dir, true, s.own("", ""))
 	if err == nil {
-		t, err = inEnvironment(t, files.dir, s.Environment)
+		t, err = f.completed(t, files.dir)
 	}
 	if err == nil {
 		err = s.writeDurations(t.App)

@@ -301,6 +301,8 @@ func (s *Running) nextRelease(c Plan, by string) (release, error) {
 		return r, err
 	} else if err := linkAll(c.from.Dir, s.releasesDir(r.Folder)); err != nil {
 		return r, err
+	} else if err := keepLock(c.from, s.releasesDir(r.Folder)); err != nil {
+		return r, err
 	}
 	if last.Number > 0 {
 		changes := changedFiles(s.releasesDir(last.Folder), s.releasesDir(r.Folder))

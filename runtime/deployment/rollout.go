@@ -43,12 +43,12 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 	if err := s.checkTrust(c); err != nil {
 		return 0, err
 	}
-	if err := s.limit(ctx); err != nil {
+	if err := errors.Join(s.limit(ctx), s.keepData(c)); err != nil {
 		return 0, err
 	}
 	op := c.Diff.Rollout()
 	op.Release, op.OrBack = release, orBack
-	if op.Targets, err = s.defineTargets(ctx, c.from, true); err != nil || len(op.Steps) == 0 && release == 0 {
+	if op.Targets, err = s.defineTargets(ctx, c, true); err != nil || len(op.Steps) == 0 && release == 0 {
 		return 0, err
 	}
 	before, _ := s.manager.App(s.Name)

@@ -85,11 +85,14 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 
 // hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it
 // if the user wants recipes to run here, where they can do anything.
-func hostUses(p platform.Provider, t *template.Template) []trust.Use {
-	if user, is := p.(platform.HostUser); is {
-		return platform.Uses(t.App, t.Targets, user.Uses)
+func hostUses(p platform.Provider, t *template.Template, source string) []trust.Use {
+	user, is := p.(platform.HostUser)
+	if !is {
+		return nil
 	}
-	return nil
+	return platform.Uses(t.App, t.Targets, func(properties map[string]string, where func(string) string) []trust.Use {
+		return user.Uses(outsideProject(properties, source), where)
+	})
 }
 
 // Uses returns how the application in a folder would use this host, on any platform. It changes nothing.
@@ -98,12 +101,15 @@ func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 	if err != nil {
 		return "", nil, err
 	}
+	folder, err = absolute(dir)
+	if built, err := readLock(h.Root, folder, ""); err == nil && len(t.Images) > 0 { // a plan reports errors
+		t = t.WithImages(built)
+	}
 	for _, p := range h.Platforms {
 		provider := p.Open(platform.Deployment{Recipes: Run})
-		uses = append(uses, hostUses(provider, t)...)
+		uses = append(uses, hostUses(provider, t, folder)...)
 		provider.Close()
 	}
-	folder, err = absolute(dir)
 	return folder, slices.Concat(uses, secretUsesAnywhere(t, dir), preferenceUses(dir)), err
 }
 
@@ -144,7 +150,8 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	}
 	var uses []trust.Use
 	if user, is := s.provider.(platform.HostUser); is {
-		uses = user.Uses(withoutAddress(platform.ModelKeys(own), m.Below), func(string) string { return m.Path })
+		asked := outsideProject(withoutAddress(platform.ModelKeys(own), m.Below), s.about(m.App).Source)
+		uses = user.Uses(asked, func(string) string { return m.Path })
 	}
 	missing, err := s.opt.Trust.Missing(s.Source, uses)
 	if err != nil {

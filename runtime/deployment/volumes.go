@@ -100,7 +100,7 @@ func (f *Record) volumeProperties(
 	if !f.platforms.ForTarget(properties).ModelTarget {
 		return platform.ResolveSecrets(properties)
 	}
-	all := platform.ModelKeys(template.DockerTarget(t.Targets, m.Component).Properties())
+	all := platform.ModelKeys(template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties())
 	maps.Copy(all, properties)
 	return all, nil
 }

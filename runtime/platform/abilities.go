@@ -18,6 +18,16 @@ type ImageMaker interface {
 	MissingImages(ctx context.Context, t *template.Template) ([]string, error)
 }
 
+// Replacer is a Provider of containers that has their files within reach.
+type Replacer interface {
+	// KeepData makes the next machine at the path of a machine get its data, when that is destroyed.
+	KeepData(k target.Key) error
+	// HasOtherImage reports whether the image that some properties name is not that of their machine any more.
+	HasOtherImage(ctx context.Context, s target.Spec) (bool, error)
+	// SeesFiles reports whether containers can mount files of this host.
+	SeesFiles() bool
+}
+
 // HostUser is a Provider whose machines may use this host in ways that the user must allow.
 type HostUser interface {
 	// Uses is a UseFinder.

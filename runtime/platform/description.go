@@ -30,6 +30,9 @@ func describes(key string) bool {
 		strings.HasPrefix(key, target.VolumeSizePrefix)
 }
 
+// OnlyForContainers reports whether hosts and clouds ignore a key of ModelKeys.
+func OnlyForContainers(key string) bool { return strings.HasPrefix(key, "docker.") && !describes(key) }
+
 // ShareDescription puts the packages, ports and volumes of ModelProperties into the properties that the manager stores
 // for a component, in a form that the data of an instance override under either name.
 func ShareDescription(shared, own map[string]string) {

@@ -53,10 +53,10 @@ func Variables(own map[string]string, recipes string) map[string]string {
 	return variables
 }
 
-// ModelProperties returns the properties of template.DockerTarget. The packages of the recipes that such a machine may get are
+// ModelProperties returns the properties of template.InheritedTarget. The packages of the recipes that such a machine may get are
 // added to those of its image, so that machines which rules add have them too.
 func ModelProperties(g *model.Graph, targets []template.Target, component string) map[string]string {
-	properties := model.WithDockerNames(template.DockerTarget(targets, component).Properties())
+	properties := model.WithDockerNames(template.InheritedTarget(g, targets, component).Properties())
 	properties[declaredKey] = properties[model.DockerPackages]
 	var packages []string
 	for _, c := range g.Software(g.Component(component)) {
@@ -108,7 +108,7 @@ func ModelMachines(t *template.Template) iter.Seq[manager.Machine] {
 func Described(
 	g *model.Graph, m manager.Machine, targets []template.Target,
 ) (properties map[string]string, where func(string) string) {
-	t := template.DockerTarget(targets, m.Component)
+	t := template.InheritedTarget(g, targets, m.Component)
 	properties = ModelKeys(ModelProperties(g, targets, m.Component))
 	maps.Copy(properties, ModelKeys(m.Properties))
 	return properties, func(key string) string {

@@ -52,6 +52,9 @@ type Platform struct {
 	Regional bool
 	// EmbeddedBroker is set if agents can only be connected to the embedded broker.
 	EmbeddedBroker bool
+	// Containers is set if machines are containers. They can run the images of components, and are replaced when their
+	// image, ports or options change.
+	Containers bool
 	// Restarts is set if an engine places and restarts the machines.
 	Restarts bool
 

@@ -57,10 +57,11 @@ func (t *Template) Unbuilt(l Lock) []string {
 func (t *Template) WithImages(l Lock) *Template {
 	with, app := *t, *t.App
 	with.App, with.Targets, with.Notes = &app, slices.Clone(t.Targets), slices.Concat(t.Notes, l.Notes)
+	with.Lock = l
 	g, inTarget := app.Graph, map[string]bool{}
 	for _, c := range g.Components() {
 		if held := imagesOn(g, c); g.IsMachine(c) && len(held) == 1 && l.Components[held[0]].Properties != nil {
-			with.addToTarget(c.Name, l.Components[held[0]].Properties)
+			with.addToTarget(t.Targets, c.Name, l.Components[held[0]].Properties)
 			inTarget[c.Name] = true
 		}
 	}
@@ -72,7 +73,7 @@ func (t *Template) WithImages(l Lock) *Template {
 		machine := *root
 		for _, i := range model.Walk(root.Children) {
 			if locked := l.Components[i.Component]; t.Images[i.Component] != nil {
-				machine.Data = merged(machine.Data, DockerTarget(t.Targets, root.Component).Properties(), locked.Properties)
+				machine.Data = merged(machine.Data, InheritedTarget(g, t.Targets, root.Component).Properties(), locked.Properties)
 				app.Instances[k] = &machine
 			}
 		}
@@ -90,16 +91,18 @@ func imagesOn(g *model.Graph, machine *model.Component) (names []string) {
 	return names
 }
 
-// addToTarget adds properties to the DockerTarget of a component. It creates one if there is none.
-func (t *Template) addToTarget(component string, properties map[string]string) {
-	target := DockerTarget(t.Targets, component)
+// addToTarget adds properties to the DockerTarget of a component. It gets one of its own if it has none among the
+// written ones.
+func (t *Template) addToTarget(written []Target, component string, properties map[string]string) {
+	target := InheritedTarget(t.App.Graph, written, component)
 	at := slices.Index(t.Targets, target)
-	if at < 0 {
-		at, target = len(t.Targets), Target{ID: component, Component: component, Text: "handler = " + DockerHandler}
+	if target.Component != component {
+		at, target.ID, target.Component = len(t.Targets), component, component
 		t.Targets = append(t.Targets, target)
 	}
 	own := target.Properties()
 	delete(own, "id")
+	own["handler"] = DockerHandler
 	all := merged(own, nil, properties)
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(all)) {

@@ -47,6 +47,7 @@ type Template struct {
 	Targets []Target
 	// Images are the settings of the components that are container images, by component; see WithImages.
 	Images map[string]*image.Spec
+	Lock   Lock // the one of WithImages
 	// Findings are the warnings and hints of the checks when it was loaded.
 	Findings []diag.Problem
 	// Notes say, for plans, where App differs from the files because of an environment.

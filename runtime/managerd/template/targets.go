@@ -86,6 +86,18 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 	return list, nil
 }
 
+// InheritedTarget returns the DockerTarget of a component, or else that of the nearest one that it extends (MOD-55).
+func InheritedTarget(g *model.Graph, targets []Target, component string) Target {
+	if c := g.Component(component); c != nil {
+		for _, super := range g.Supers(c) {
+			if t := DockerTarget(targets, super.Name); t.Component != "" {
+				return t
+			}
+		}
+	}
+	return Target{}
+}
+
 func readTarget(fsys fs.FS, name string) (Target, error) {
 	text, _, err := textfile.Read(fsys, name)
 	if err != nil {

@@ -29,7 +29,7 @@ type Engine = cluster.Engine
 func Platform(name, noun string, engine func() Engine) platform.Platform {
 	return platform.Platform{
 		Kind: platform.Kind(name), Handlers: []string{name}, Noun: noun,
-		Remote: true, Regional: true, Restarts: true, EmbeddedBroker: true, Recipes: platform.Run, Format: 4,
+		Remote: true, Regional: true, Containers: true, Restarts: true, EmbeddedBroker: true, Recipes: platform.Run, Format: 4,
 		BootTimeout: 10 * time.Minute, CreateTimeout: target.DefaultLimits().Unknown, Connect: connect,
 		Open: func(d platform.Deployment) platform.Provider { return &provider{Deployment: d, engine: engine()} },
 	}

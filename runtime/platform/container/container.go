@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -26,7 +27,7 @@ const Kind platform.Kind = "containers"
 func Platform() platform.Platform {
 	return platform.Platform{
 		Kind: Kind, Handlers: []string{docker.Name}, Noun: "a container engine",
-		Local: true, Publishes: true, ModelTarget: true, Recipes: platform.Run, PendingTimeout: 20 * time.Second,
+		Local: true, Containers: true, Publishes: true, ModelTarget: true, Recipes: platform.Run, PendingTimeout: 20 * time.Second,
 		Open: func(d platform.Deployment) platform.Provider { return Open(d) },
 		FindEngine: func(ctx context.Context, d platform.Deployment) (address string, err error) {
 			err = withEngine(ctx, Engines(d), func(e *docker.Engine) error {
@@ -66,6 +67,7 @@ type Provider struct {
 var _ interface {
 	platform.ImageMaker
 	platform.HostUser
+	platform.Replacer
 	platform.Observer
 	platform.LogReader
 	platform.VolumeStore
@@ -104,6 +106,7 @@ func (p *Provider) Remove(ctx context.Context) error {
 		return fmt.Errorf("remove the network of the machines: %w", err)
 	}
 	defer e.Close()
+	p.machines.RemoveKept(ctx, e)
 	err = e.RemoveNetwork(ctx, p.deployment.Domain)
 	if errors.Is(err, docker.ErrNetworkStays) && p.deployment.Progress != nil {
 		p.deployment.Progress(err.Error())
@@ -133,6 +136,20 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 	all["handler"], all["docker.network"], all["docker.recipes"] = docker.Name, p.network, p.deployment.Recipes
 	all["docker.agent"], all["docker.agent.args"] = platform.SplitAgent(agent)
 	return all
+}
+
+// KeepData implements platform.Replacer.
+func (p *Provider) KeepData(k target.Key) error { return p.machines.KeepData(k) }
+
+// HasOtherImage implements platform.Replacer.
+func (p *Provider) HasOtherImage(ctx context.Context, s target.Spec) (bool, error) {
+	return p.machines.HasOtherImage(ctx, s)
+}
+
+// SeesFiles implements platform.Replacer. An engine in a virtual machine of this host has its folders too.
+func (p *Provider) SeesFiles() bool {
+	address := cmp.Or(p.engines.Known, os.Getenv("DOCKER_HOST"))
+	return !strings.HasPrefix(address, "ssh://") && !strings.HasPrefix(address, "tcp://")
 }
 
 // Shell implements platform.Provider.

@@ -28,7 +28,9 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 	for m := range platform.Machines(app) {
 		if concerns(m) {
 			properties, _ := platform.Described(app.Graph, m, targets)
-			list = append(list, docker.ImageOf(properties))
+			if i := docker.ImageOf(properties); properties[model.DockerImageID] == "" || i.On != nil { // else it was built
+				list = append(list, i)
+			}
 		}
 	}
 	sorting.SortFunc(list, func(x, y docker.Image) int { return strings.Compare(x.Tag, y.Tag) })
@@ -88,7 +90,7 @@ func (p *Provider) MissingFor(
 
 // Uses implements platform.HostUser. Variables are resolved only if recipes really run.
 func (p *Provider) Uses(properties map[string]string, where func(key string) string) []trust.Use {
-	list := ImageUses(properties, where)
+	list, mounted := ImageUses(properties, where), platform.HostPaths(properties)
 	for key, value := range properties {
 		if p.deployment.Recipes != platform.Run && strings.HasPrefix(key, platform.VariablePrefix) {
 			continue
@@ -97,7 +99,10 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 		for _, r := range secret.References(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
 		}
-		if docker.OpensHost(key, value) {
+		if key == model.DockerReads {
+			list = append(list, trust.Use{What: "read the files of this host " + strings.ReplaceAll(value, "\n", ", "), Line: line, Where: where(key)})
+		}
+		if _, mounts := mounted[key]; mounts || docker.OpensHost(key, value) {
 			what := "open this host to the machine: " + value
 			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}

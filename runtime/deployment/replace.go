@@ -1,0 +1,103 @@
+package deployment
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// replacements returns the machines that were created with another image, other ports or other options than the files
+// have, by path.
+func (f *Record) replacements(
+	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App,
+) (map[string]plan.Replacement, error) {
+	all := map[string]plan.Replacement{}
+	if !f.Platform().Containers {
+		return all, nil
+	}
+	shared, g := map[string]map[string]string{}, t.App.Graph
+	for _, st := range app.Statuses {
+		requested, known := app.Requested[st.Path]
+		old, now := model.Find(app.Instances, st.Path), model.Find(t.App.Instances, st.Path)
+		if !known || st.MachineID == "" || st.Surge || st.State == lifecycle.Undeploying || model.Parent(st.Path) != "" ||
+			!g.IsMachine(g.Component(st.Component)) || now != nil && now.Component != st.Component {
+			continue
+		}
+		if now == nil { // a rule or a user has added it
+			now = old
+		}
+		if shared[st.Component] == nil {
+			shared[st.Component] = f.sharedProperties(where, t, st.Component, nil)
+		}
+		wanted := maps.Clone(shared[st.Component])
+		maps.Copy(wanted, now.Data)
+		declared, _ := platform.Description(platform.ModelProperties(g, t.Targets, st.Component))
+		reason := platform.Difference(requested, wanted, platform.DeclaredPackages(declared, now.Data))
+		if replacer, is := where.(platform.Replacer); is && reason == "" {
+			other, err := replacer.HasOtherImage(ctx, target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)})
+			if err != nil {
+				return nil, fmt.Errorf("compare the image of %s: %w", st.Path, err)
+			} else if other {
+				reason = platform.ImageChanged
+			}
+		}
+		if reason != "" {
+			all[st.Path] = plan.Replacement{Reason: reason, Stateless: platform.Stateless(requested) && platform.Stateless(wanted)}
+		}
+	}
+	return all, nil
+}
+
+// replacementNotes says what the replaced machines lose. A machine with an image keeps what Compose would keep.
+func (f *Record) replacementNotes(where platform.Provider, c Plan) []string {
+	losing := slices.DeleteFunc(slices.Clone(c.Diff.Machines), func(path string) bool {
+		return c.Before.Requested[path][model.DockerImageID] != ""
+	})
+	if len(losing) == 0 {
+		return nil
+	}
+	kept := "volumes"
+	if _, keeps := where.(platform.Replacer); keeps {
+		kept = "volumes and $ROBOCONF_DATA_DIR"
+	}
+	return []string{fmt.Sprintf("! a replaced machine keeps only its %s, and its recipes run again: %s", kept, api.Few(losing))}
+}
+
+// keepData tells the platform which machines a plan replaces.
+func (s *Running) keepData(c Plan) error {
+	replacer, is := s.provider.(platform.Replacer)
+	if !is {
+		return nil
+	}
+	for _, path := range c.Diff.Machines {
+		st, _ := c.Before.Status(path)
+		if err := replacer.KeepData(s.Current().ForPlatform().Key(s.Name, st)); err != nil {
+			return fmt.Errorf("keep the data of %s: %w", path, err)
+		}
+	}
+	return nil
+}
+
+// peersOf returns the names of the machines that a plan may create together. A plan with phases creates one after
+// another, and none has to wait for a later one.
+func peersOf(c Plan) string {
+	if c.Diff.Phases != nil || len(c.from.Images) == 0 {
+		return ""
+	}
+	var names []string
+	for _, machine := range c.named.App.Instances {
+		names = append(names, machine.Name)
+	}
+	return strings.Join(names, ",")
+}

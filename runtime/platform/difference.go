@@ -1,0 +1,92 @@
+package platform
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// ImageChanged is the Difference of a machine with another image.
+const ImageChanged = "its image changed"
+
+// Difference says why a container with some properties of the model is not the wanted one; "" if it is. It names no
+// value, because those may be secrets. Of packages, only the declared ones count: an agent installs those of recipes.
+func Difference(has, wanted map[string]string, declared []string) string {
+	has, wanted = ModelKeys(has), ModelKeys(wanted)
+	installed := targetkeys.Items(has[model.DockerPackages])
+	if has[model.DockerImageID] != wanted[model.DockerImageID] ||
+		wanted[model.DockerImageID] == "" && has[model.DockerImage] != wanted[model.DockerImage] ||
+		slices.ContainsFunc(declared, func(name string) bool { return !slices.Contains(installed, name) }) {
+		return ImageChanged
+	}
+	both := maps.Clone(has)
+	maps.Copy(both, wanted)
+	for _, key := range slices.Sorted(maps.Keys(both)) {
+		value := manager.ExpandIP(wanted[key], "")
+		if name := describe(key); name != "" && normalized(key, has[key]) != normalized(key, value) {
+			return name + " changed"
+		}
+	}
+	return ""
+}
+
+// describe returns what a key of a container stands for; "" if its change needs no other container.
+func describe(key string) string {
+	switch variable, isVariable := strings.CutPrefix(key, VariablePrefix); {
+	case key == model.DockerImage, key == model.DockerPackages, key == model.DockerReads, variable == program.PeersVariable,
+		!strings.HasPrefix(key, "docker."):
+		return ""
+	case key == model.DockerPorts:
+		return "its ports"
+	case key == model.DockerVolumes, strings.HasPrefix(key, model.DockerMountPrefix):
+		return "its volumes"
+	case isVariable && strings.HasPrefix(variable, program.VariablePrefix):
+		return "the settings of its program"
+	}
+	return key
+}
+
+// normalized returns a value in which the order and the blanks of a list do not show.
+func normalized(key, value string) string {
+	if key == model.DockerPorts || key == model.DockerVolumes {
+		return strings.Join(slices.Sorted(slices.Values(targetkeys.Items(value))), ",")
+	}
+	return value
+}
+
+// DeclaredPackages returns the packages that the data of a machine name, or else the Description of its target.
+func DeclaredPackages(description, data map[string]string) []string {
+	if own, overridden := model.WithDockerNames(data)[model.DockerPackages]; overridden {
+		return targetkeys.Items(own)
+	}
+	return targetkeys.Items(description[declaredKey])
+}
+
+// Stateless reports whether a second container with some properties can run beside the first one: they share no port
+// and nothing that they can write.
+func Stateless(properties map[string]string) bool {
+	properties = ModelKeys(properties)
+	for key, value := range properties {
+		if v, _ := image.ParseVolume(value); strings.HasPrefix(key, model.DockerMountPrefix) && !v.ReadOnly {
+			return false
+		}
+	}
+	return properties[model.DockerVolumes] == "" && properties[model.DockerPorts] == ""
+}
+
+// HostPaths returns the paths of the host that some properties of the model mount, by key.
+func HostPaths(properties map[string]string) map[string]string {
+	paths := map[string]string{}
+	for key, value := range properties {
+		if v, _ := image.ParseVolume(value); strings.HasPrefix(key, model.DockerMountPrefix) && v.Kind == image.Bind {
+			paths[key] = v.Source
+		}
+	}
+	return paths
+}
