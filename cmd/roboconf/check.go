@@ -107,6 +107,9 @@ func (o checkOptions) run(ctx context.Context, s streams, dirs []string) error {
 			return err
 		}
 	}
+	for _, dir := range dirs {
+		tellIfOutdated(ctx, s, dir)
+	}
 	if o.watch {
 		return o.follow(ctx, s, g, g.Watch(ctx))
 	}

@@ -21,7 +21,7 @@ import (
 
 // helpGroups are the sections of the help, in the order in which users need them. Other commands are listed last.
 var helpGroups = []struct{ title, commands string }{
-	{"Write an application:", "new add packages check fmt explain inspect graph learn"},
+	{"Write an application:", "init new add packages check fmt explain inspect graph learn"},
 	{"Simulate it:", "sim test what-if calibrate"},
 	{"Run it on this host:", "up down bind image volume"},
 	{"Run it in an environment, on hosts or in a cloud:", "env push plan diff back destroy secret trust login logout"},
@@ -62,6 +62,11 @@ func applyGrammar(cmd *cobra.Command) {
 		cmd.Args = func(cmd *cobra.Command, args []string) error { return unknownSubcommand(cmd, args) }
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		return
+	}
+	if site, run := siteFlag(cmd), cmd.RunE; site != nil && run != nil {
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			return errors.Join(site.Value.Set(modelOf(site.Value.String())), run(cmd, args))
+		}
 	}
 	if validate := cmd.Args; validate != nil {
 		cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -127,6 +132,9 @@ func prependApplication(cmd *cobra.Command, named func(args []string) bool) {
 		case !given && named != nil:
 			args = append([]string{currentFolder()}, args...)
 		}
+		if len(args) > 0 {
+			args[0] = modelOf(args[0])
+		}
 		return run(cmd, args)
 	}
 }
@@ -145,7 +153,7 @@ func acceptApplication(cmd *cobra.Command) {
 			!namesApplication(args[0]) && !namesByLogin(cmd, args[0]) {
 			return run(cmd, args)
 		}
-		return errors.Join(cmd.Flags().Set("site", args[0]), run(cmd, args[1:]))
+		return errors.Join(cmd.Flags().Set("site", modelOf(args[0])), run(cmd, args[1:]))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/internal/resolved"
@@ -66,7 +67,7 @@ func readableAny(ctx context.Context, s streams, name string) (*model.Applicatio
 	if info, err := os.Stat(name); name != "-" && (err != nil || info.IsDir()) {
 		return readable(s, name)
 	}
-	app, err := readCompose(ctx, s, []string{name}, "")
+	app, err := readCompose(ctx, s, compose.Source{Files: []string{name}}, "")
 	if err != nil {
 		return nil, err
 	}

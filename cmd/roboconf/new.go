@@ -1,10 +1,12 @@
 package main
 
 import (
+	"errors"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/samples"
@@ -21,13 +23,17 @@ func newCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new NAME [--empty | --from SAMPLE | --from-compose FILE]",
 		Short: "Create an application",
-		Long: "Creates the folder NAME with a complete application: one server on one machine, a copy of a sample, or a converted\n" +
-			"Compose file. From a Compose file, each service becomes a component on its own machine, and its imports come from depends_on and\n" +
-			"the environment. What could not be converted is listed, here and in the README of the application.\n" +
-			"The application is named after the folder. In a folder that has a Procfile, it adds an empty model beside your files.",
+		Long: "Creates the folder NAME with a complete application: one server on one machine, a copy of a sample, or a\n" +
+			"converted Compose file, as roboconf init converts it. What could not be converted is listed, here and in the\n" +
+			"README of the application. The application is named after the folder.\n" +
+			"In a folder that has a Compose file or a Dockerfile, it does what roboconf init does. In one that has a\n" +
+			"Procfile, it adds an empty model beside your files.",
 		Example: "  roboconf new shop\n  roboconf new .\n  roboconf new shop --from lamp\n  roboconf new shop --from-compose compose.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if o.meansInit(cmd, args[0]) {
+				return initOptions{from: o.compose}.run(cmd.Context(), s, args[0])
+			}
 			if len(o.compose) > 0 {
 				return o.fromCompose(cmd.Context(), s, args[0])
 			}
@@ -47,6 +53,20 @@ func newCommand(s streams) *cobra.Command {
 	}
 	completeWords(cmd, "from", names...)
 	return cmd
+}
+
+// meansInit reports whether the folder is a project whose own files are to be converted.
+func (o newOptions) meansInit(cmd *cobra.Command, dir string) bool {
+	if o.empty || cmd.Flags().Changed("from") || isRegular(filepath.Join(dir, "descriptor", "application.properties")) {
+		return false
+	}
+	if len(o.compose) == 0 {
+		return compose.Find(dir) != ""
+	}
+	root, err := filepath.Abs(dir)
+	file, fileErr := filepath.Abs(o.compose[0])
+	inside, relErr := filepath.Rel(root, file)
+	return errors.Join(err, fileErr, relErr) == nil && isRegular(file) && filepath.IsLocal(inside)
 }
 
 func (o newOptions) run(s streams, dir string) error {

@@ -41,6 +41,13 @@ services:
     oom_kill_disable: true
     oom_score_adj: 10
     pids_limit: 100
+    pid: host
+    ipc: host
+    uts: host
+    cgroup: host
+    privileged: true
+    read_only: true
+    annotations: {a: b}
     runtime: runc
     security_opt: ["no-new-privileges:true"]
     shm_size: 64m
@@ -61,13 +68,15 @@ volumes: {data: {}}
 	}
 	properties := map[string]string{}
 	for _, f := range app.Files {
-		if strings.HasSuffix(f.Name, "target.properties") {
+		if strings.HasSuffix(f.Name, load.RecipeFile) {
 			p, err := load.ParseProperties(f.Text)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, e := range p.Entries {
-				properties[e.Key] = e.Value
+				if name, is := strings.CutPrefix(e.Key, "option."); is {
+					properties["docker.option.run."+name] = e.Value
+				}
 			}
 		}
 	}

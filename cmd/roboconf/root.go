@@ -150,8 +150,8 @@ func commands(s streams) []*cobra.Command {
 	acceptApplication(shell)
 	acceptApplication(open)
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
-		newCommand(s), addPackageCommand(s), packagesCommand(s), explainCommand(s), learnCommand(s), imageCommand(s),
-		volumeCommand(s), secretCommand(s),
+		initCommand(s), newCommand(s), addPackageCommand(s), packagesCommand(s), explainCommand(s), learnCommand(s),
+		imageCommand(s), volumeCommand(s), secretCommand(s),
 		loginCommand(s), logoutCommand(s),
 		envCommand(s), trustCommand(s), bindCommand(s), withPortCommands(s, managersCommand(s)),
 		lspCommand(s), versionCommand(s),

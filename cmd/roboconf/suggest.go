@@ -16,7 +16,7 @@ import (
 // usualWords are the commands of similar tools, with ours that do the same.
 var usualWords = []struct{ words, commands string }{
 	{"init create generate scaffold", "new"},
-	{"convert import", "new --from-compose"},
+	{"convert import", "init"},
 	{"validate lint verify vet", "check"},
 	{"format", "fmt"},
 	{"simulate dry-run preview", "sim, plan"},

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"testing"
+
+	"github.com/roboconf/workbench/editor/compose"
 )
 
 // Ctrl-C ends the waiting for an input that nobody gives.
@@ -17,7 +19,7 @@ func TestWaitingForInputCanBeLeft(t *testing.T) {
 	if _, _, err := readText(ctx, s, "-"); !errors.Is(err, context.Canceled) {
 		t.Errorf("a text: %v, want the interruption", err)
 	}
-	if _, err := readCompose(ctx, s, []string{"-"}, ""); !errors.Is(err, context.Canceled) {
+	if _, err := readCompose(ctx, s, compose.Source{Files: []string{"-"}}, ""); !errors.Is(err, context.Canceled) {
 		t.Errorf("a Compose file: %v, want the interruption", err)
 	}
 	if _, err := readSecret(ctx, s, "x"); !errors.Is(err, context.Canceled) {

@@ -84,11 +84,15 @@ func upCommand(s streams) *cobra.Command {
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.restart = o.restart || o.watch && !cmd.Flags().Changed("restart")
-			if o.plan {
-				o.flagsOfPlan = flagsOfPlan(cmd)
-				return o.showPlan(cmd.Context(), s, folderOf(args))
+			dir, err := offerInit(cmd.Context(), s, folderOf(args))
+			if err != nil {
+				return err
 			}
-			return o.run(cmd.Context(), s, folderOf(args))
+			if tellIfOutdated(cmd.Context(), s, dir); o.plan {
+				o.flagsOfPlan = flagsOfPlan(cmd)
+				return o.showPlan(cmd.Context(), s, dir)
+			}
+			return o.run(cmd.Context(), s, dir)
 		},
 	}
 	o.flags(cmd)

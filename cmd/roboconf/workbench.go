@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -36,6 +37,9 @@ func openWorkbench(ctx context.Context, s streams, args []string, traced, domain
 			return err
 		}
 		cfg.Record = &record
+	}
+	if model := currentFolder(); len(args) == 0 && filepath.Base(model) == workspace.ModelFolder {
+		args = []string{model}
 	}
 	if len(args) == 0 && hasProcfile(".") && !isApplication(".") {
 		args = []string{"."} // the list of applications would not have it

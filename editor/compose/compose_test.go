@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/internal/golden"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 )
@@ -22,10 +22,6 @@ func TestTheShopBecomesAnApplication(t *testing.T) {
 	}
 	var b strings.Builder
 	for _, f := range app.Files {
-		if strings.HasSuffix(f.Name, ".sh") && !strings.HasPrefix(f.Name, "graph/Api/") &&
-			strings.HasSuffix(f.Name, "/environment.sh") {
-			continue // the scripts of the other components are similar
-		}
 		fmt.Fprintf(&b, "-- %s --\n%s", f.Name, f.Text)
 	}
 	golden.Equal(t, "shop.golden", []byte(b.String()))
@@ -40,7 +36,7 @@ func findings(app *Application) []diag.Problem {
 	for _, f := range app.Files {
 		fsys[f.Name] = &fstest.MapFile{Data: []byte(f.Text)}
 	}
-	_, found := check.Dir(fsys, load.Options{})
+	_, found := check.Dir(fsys, load.Options{Options: decl.Options{Strict: true}})
 	return found
 }
 
@@ -61,52 +57,6 @@ func (a *Application) text(name string) string {
 		}
 	}
 	return ""
-}
-
-func (a *Application) says(fate Fate, service, key string) bool {
-	return slices.ContainsFunc(a.Notes, func(n Note) bool { return n.Fate == fate && n.Service == service && n.Key == key })
-}
-
-func TestWhatWouldWaitInACircleIsOptional(t *testing.T) {
-	app, err := read(t, "services:\n  a: {image: x, environment: {B_URL: 'http://b:81'}}\n  b: {image: x, environment: {A_URL: 'http://a:82'}}\n")
-	if err != nil {
-		t.Fatal(err)
-	}
-	graph := app.text("graph/main.graph")
-	if !strings.Contains(graph, "imports: B.ip, B.port;") || !strings.Contains(graph, "imports: A.ip (optional), A.port (optional);") {
-		t.Errorf("the circle:\n%s", graph)
-	}
-	if env := app.text("graph/B/scripts/environment.sh"); !strings.Contains(env, `"${A_0_ip:-a}:${A_0_port:-82}"`) {
-		t.Errorf("the host is empty until the import is there:\n%s", env)
-	}
-	if !app.says(Changed, "b", "environment") {
-		t.Errorf("nobody tells: %v", app.Notes)
-	}
-	if found := findings(app); len(found) > 0 {
-		t.Errorf("findings: %v", found)
-	}
-}
-
-func TestHostsAreFoundInValues(t *testing.T) {
-	for value, want := range map[string]string{
-		"db":                             "'db'",
-		"db:5432":                        `"${Db_0_ip:-}:${Db_0_port:-}"`,
-		"http://db/x":                    `'http://'"${Db_0_ip:-}"'/x'`,
-		"amqp://db:5672,cache:6379":      `'amqp://'"${Db_0_ip:-}:${Db_0_port:-}"','"${Cache_0_ip:-}:${Cache_0_port:-}"`,
-		"mydb":                           "'mydb'",
-		"http://db.example.org/":         "'http://db.example.org/'",
-		"user@db?timeout=1":              `'user@'"${Db_0_ip:-}"'?timeout=1'`,
-		"--host=db --port=5432":          `'--host='"${Db_0_ip:-}"' --port=5432'`,
-		"http://web/itself/is/not/meant": "'http://web/itself/is/not/meant'",
-	} {
-		app, err := read(t, fmt.Sprintf("services:\n  db: {image: x}\n  cache: {image: x}\n  web:\n    image: x\n    environment:\n      WHERE: %q\n", value))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if env := app.text("graph/Web/scripts/environment.sh"); !strings.Contains(env, "export WHERE="+want+"\n") {
-			t.Errorf("%s: want %s in\n%s", value, want, env)
-		}
-	}
 }
 
 func TestNamesAreFitAndDifferent(t *testing.T) {
@@ -147,7 +97,7 @@ func TestWhatCannotBeReadIsSaid(t *testing.T) {
 	}
 }
 
-// Every file that Compose accepts becomes an application without severe findings.
+// Every file that Compose accepts becomes an application with a valid graph.
 func FuzzRead(f *testing.F) {
 	shop, err := os.ReadFile("testdata/shop/compose.yaml")
 	if err != nil {
@@ -156,6 +106,7 @@ func FuzzRead(f *testing.F) {
 	f.Add(string(shop))
 	f.Add("services:\n  a: {image: 'x', environment: {B: 'http://a.b:80'}}\n")
 	f.Add("services:\n  '0': {image: x, ports: ['1-3:1-3/udp']}\n")
+	f.Add("services:\n  a: {build: '${D:-.}', ports: ['${P}:80'], volumes: ['${PWD}/x:/y:ro', '$V'], command: 'a $$b'}\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		if strings.Contains(text, "include") || strings.Contains(text, "extends") || strings.Contains(text, "_file") {
 			return // they would read other files of this machine
@@ -164,8 +115,10 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if found := findings(app); diag.Has(found, diag.Severe) {
-			t.Errorf("%v\n%s", found, app.text("graph/main.graph"))
+		for _, p := range findings(app) { // a value that no engine accepts is a finding of its recipe
+			if p.Level() == diag.Severe && !strings.HasSuffix(p.Place.File, load.RecipeFile) {
+				t.Errorf("%v\n%s", p, app.text("graph/main.graph"))
+			}
 		}
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
@@ -48,27 +47,28 @@ func TestEveryFieldOfTheLibraryHasItsTreatment(t *testing.T) {
 	}
 }
 
-// Each key of a service has a note in the report, unless the table says that it does not affect the application.
+// Each key of a service changes the files or has a note, unless the table says that it does not affect the application.
 func TestEveryKeyOfAServiceIsTold(t *testing.T) {
+	convert := func(s types.ServiceConfig) (*Application, error) {
+		other := types.ServiceConfig{Name: "other"}
+		other.Image = "x"
+		r := &reader{dir: "/project", source: Source{Root: "/project"}, lines: &lines{}, missing: map[string]bool{}}
+		return newConversion(r, &types.Project{Name: "demo", Services: types.Services{"one": s, "other": other}}, "").run()
+	}
+	plain := types.ServiceConfig{Name: "one"}
+	plain.Image = "x"
+	without, err := convert(plain)
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, f := range fieldsOf(reflect.TypeFor[types.ServiceConfig]()) {
-		if f.key == "name" || ofService[f.key].Fate == Idle {
+		if f.key == "name" || f.key == "scale" || f.key == "expose" || ofService[f.key].Fate == Idle { // numbers
 			continue
 		}
-		s := types.ServiceConfig{Name: "one"}
+		s := plain
 		fill(reflect.ValueOf(&s).Elem().FieldByIndex(f.index), 0)
-		v := &vault{app: "demo"}
-		c := &conversion{vault: v, dir: t.TempDir(), app: &Application{Name: "demo"}, noted: map[Note]bool{}, project: &types.Project{
-			Name: "demo", Services: types.Services{"one": s, "other": {Name: "other"}},
-		}}
-		app, err := c.run("")
-		if err != nil {
-			t.Errorf("%s: %v", f.key, err)
-			continue
-		}
-		if !slices.ContainsFunc(app.Notes, func(n Note) bool {
-			return n.Service == "one" && (n.Key == f.key || strings.HasPrefix(n.Key, f.key+".")) && n.Fate != Idle
-		}) {
-			t.Errorf("%s = %v: nothing tells what became of it: %v", f.key, reflect.ValueOf(s).FieldByIndex(f.index), app.Notes)
+		if app, err := convert(s); err == nil && reflect.DeepEqual(app, without) {
+			t.Errorf("%s is lost without a word", f.key)
 		}
 	}
 }
@@ -113,10 +113,13 @@ func TestFreshTable(t *testing.T) {
 	row := func(key string, t treatment) {
 		fate, text := t.Fate, t.Text
 		if t.option != "" {
-			text = "`docker.option.run." + t.option + "` of the target"
+			text = "`option." + t.option + "`"
+		}
+		if t.only != "" {
+			text += ", for `" + t.only + "` only"
 		}
 		if fate == "" {
-			fate = "depends"
+			fate = Kept
 		}
 		if len(t.usual) > 0 {
 			text += "; equivalent here: `" + strings.Join(t.usual, "`, `") + "`"

@@ -1,238 +1,249 @@
 package compose
 
 import (
-	"os"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/properties"
 )
 
-// The keys of a service have the expected effect on the files of the application and on the report.
-func TestServices(t *testing.T) {
-	for name, c := range map[string]struct {
-		compose string
-		holds   map[string]string // by file
-		says    []Note            // the beginning of their texts
-		silent  bool              // there are no notes about something changed, to do or left out
-	}{
-		"ports of each protocol": {
-			compose: `{web: {image: x, entrypoint: run, ports: ["53:53/tcp", "53:53/udp", {target: 51820, published: "51820", protocol: udp}, "[::1]:1:2", "127.0.0.1:3:4"]}}`,
-			holds:   map[string]string{"graph/WebMachine/target.properties": "docker.ports = 53:53, 53:53/udp, 51820:51820/udp, [::1]:1:2, 127.0.0.1:3:4\n"}, silent: true,
-		},
-		"an image that a package could replace": {
-			compose: `{db: {image: "mirror.example:5000/library/postgres:16", entrypoint: run},
-				own: {image: postgres-tools, entrypoint: run},
-				api: {image: x, entrypoint: run, depends_on: [db]}, mail: {image: x, entrypoint: run, depends_on: [db, own]}}`,
-			says: []Note{{"db", Offered, "image", "the package postgresql has recipes for PostgreSQL 15; to use it, " +
-				"delete Db and its imports, then: roboconf add postgresql --for Api,Mail"}},
-		},
-		"one of a range of ports": {
-			compose: `{web: {image: x, entrypoint: run, ports: ["8000-8010:80", "90"]}}`,
-			holds:   map[string]string{"graph/WebMachine/target.properties": "docker.ports = 0:80, 0:90\n"},
-			says:    []Note{{"web", Changed, "ports", "80 is exported as port"}, {"web", Kept, "ports", "90 is exported as port_90"}},
-		},
-		"ten thousand ports": {
-			compose: `{call: {image: x, entrypoint: run, ports: ["10000-20000:10000-20000/udp"]}}`,
-			holds:   map[string]string{"graph/CallMachine/target.properties": "10063:10063/udp\n"},
-			says:    []Note{{"call", Left, "ports", "9937 more of its ports"}},
-		},
-		"a port whose variable has no value": {
-			compose: `{web: {image: x, entrypoint: run, ports: ["${NO}:80", "${YES:-81}:81"], environment: {A: "${OTHER}", B: "${OTHER:-b}"}}}`,
-			holds:   map[string]string{"graph/WebMachine/target.properties": "docker.ports = 0:80, 81:81\n", "graph/Web/scripts/environment.sh": "export A=\"${OTHER:-}\"\nexport B='b'\n"},
-			says:    []Note{{"", Changed, "${NO}", "has no value in .env"}, {"web", Changed, "environment", "OTHER has no value here, so it is empty"}},
-		},
-		"a port of several machines": {
-			compose: `{web: {image: x, entrypoint: run, scale: 2, ports: ["8000:80"]}}`,
-			holds:   map[string]string{"graph/WebMachine/target.properties": "docker.ports = 0:80\n", "instances/main.instances": "count: 2;"},
-			says:    []Note{{"web", Changed, "ports", "80 is exported as port"}},
-		},
-		"what says nothing is no loss": {
-			compose: `{web: {image: x, entrypoint: run, restart: "no", healthcheck: {disable: true}, volumes: [], deploy: {mode: replicated, endpoint_mode: vip}, network_mode: bridge, x-own: 1, init: true}}`,
-			silent:  true,
-		},
-		"the work of a job is waited for": {
-			compose: `{init: {image: x, entrypoint: [load, it]}, web: {image: x, entrypoint: run, depends_on: {init: {condition: service_completed_successfully}}}}`,
-			holds:   map[string]string{"graph/Init/recipe.properties": "job = true\n", "graph/Init/scripts/start.sh": "exec 'load' 'it'\n}\n\nprogram\n"}, silent: true,
-		},
-		"what is healthy is waited for": {
-			compose: `{db: {image: x, entrypoint: run, healthcheck: {test: "is it $$HOME", interval: 5s, retries: 4, start_period: 1m, timeout: 3s}}}`,
-			holds: map[string]string{
-				"graph/Db/scripts/health.sh": "exec $each 'sh' '-c' 'is it $HOME'\n",
-				"graph/Db/recipe.properties": "health.sh\"\ntimeout.start = 1m20s\n",
-			}, silent: true,
-		},
-		"arguments belong to the entry point of the image": {
-			compose: `{db: {image: x, command: ["--data", "/x"]}}`,
-			holds:   map[string]string{"graph/Db/scripts/run.sh": "Write here: exec PROGRAM '--data' '/x'\n"},
-			says:    []Note{{"db", ToDo, "command", "--data /x are arguments of the entry point"}},
-		},
-		"aliases are names of a service": {
-			compose: `{db: {image: x, networks: {default: {aliases: [store]}}}, cache: {image: x}, web: {image: x, links: ["cache:memory"], environment: {A: "http://store:1/", B_HOST: memory}}}`,
-			holds:   map[string]string{"graph/Web/scripts/environment.sh": "export A='http://'\"${Db_0_ip:-}:${Db_0_port:-}\"'/'\nexport B_HOST=\"${Cache_0_ip:-}\"\n"},
-		},
-		"addresses in commands": {
-			compose: `{db: {image: x}, web: {image: x, entrypoint: [wait, "db:5432", db, "--name=db", "--", "serve", "http://u@db/x", "web:1"]}}`,
-			holds: map[string]string{
-				"graph/Web/scripts/run.sh": `exec 'wait' "${Db_0_ip:-}:${Db_0_port:-}" 'db' '--name=db' ` +
-					`'--' 'serve' 'http://u@'"${Db_0_ip:-}"'/x' 'web:1'`,
-				"graph/main.graph": "imports: Db.ip, Db.port;",
-			},
-		},
-		"nothing waits for a service without machines": {
-			compose: `{db: {image: x, deploy: {replicas: 0}}, web: {image: x, depends_on: [db]}, tool: {image: x, profiles: [a], depends_on: [web]}}`,
-			holds:   map[string]string{"graph/main.graph": "imports: Db.ip (optional);"},
-			says:    []Note{{"db", Changed, "deploy.replicas", "it has no instance"}, {"tool", Changed, "profiles", "it runs with the profile a only"}},
-		},
-		"a profile that a service needs": {
-			compose: `{db: {image: x, profiles: [a]}, web: {image: x, depends_on: [db]}}`,
-			holds:   map[string]string{"instances/main.instances": "instance of DbMachine"},
-		},
-		"policies of restart": {
-			compose: `{a: {image: x, restart: "on-failure:3"}, b: {image: x, deploy: {restart_policy: {condition: on-failure, delay: 5s}}}, c: {image: x, restart: always}}`,
-			holds:   map[string]string{"graph/A/recipe.properties": "restart = on-failure:3\n", "graph/B/recipe.properties": "restart.delay = 5s\nrestart = on-failure\n"},
-			says:    []Note{{"c", Kept, "restart", "restart = on-failure in"}},
-		},
-		"how a program is stopped": {
-			compose: `{a: {image: x, stop_signal: SIGINT, stop_grace_period: 1m}}`,
-			holds: map[string]string{
-				"graph/A/scripts/stop.sh":   "[ $tries -lt 300 ]; do\n\t[ $tries -ne 0 ] || kill -s INT ",
-				"graph/A/recipe.properties": "timeout.stop = 1m0s\n",
-			},
-		},
-		"options of containers": {
-			compose: `{a: {image: x, entrypoint: run, mem_limit: 512m, cpus: 0.1, cap_add: [NET_ADMIN, SYS_TIME], extra_hosts: ["b:1.2.3.4", "a:1.2.3.4"]}}`,
-			holds: map[string]string{"graph/AMachine/target.properties": "docker.option.run.cap-add = NET_ADMIN,SYS_TIME\ndocker.option.run.extra-hosts = a:1.2.3.4,b:1.2.3.4\n" +
-				"docker.option.run.memory = 536870912\ndocker.option.run.nano-cpus = 100000000\n"}, silent: true,
-		},
-		"data that outlive machines": {
-			compose: "{a: {image: x, entrypoint: run, volumes: [\"db:/var/lib/db\", \"db:/again\", \"./x/db:/data\", \"/cache\", {type: tmpfs, target: /run, tmpfs: {size: 1024}}], tmpfs: /tmp}}\nvolumes: {db: {}}",
-			holds:   map[string]string{"graph/AMachine/target.properties": "docker.volumes = db:/var/lib/db, db:/again, db-2:/data\ndocker.option.run.tmpfs = /run:size=1024,/tmp\n"},
-			says:    []Note{{"a", Kept, "volumes", "/var/lib/db is kept"}, {"a", Changed, "volumes", "/data is kept"}, {"a", Changed, "volumes", "/cache lives on"}},
-		},
-		"data that services share": {
-			compose: "{a: {image: x, volumes: [\"db:/a\"]}, b: {image: x, volumes: [\"db:/b\", \"/etc/ssl:/etc/ssl:ro\"]}}\nvolumes: {db: {}}",
-			says:    []Note{{"a", Changed, "volumes", "/a is kept by docker.volumes: each service has its own"}, {"b", Left, "volumes", "/etc/ssl is /etc/ssl of the host"}},
-		},
-		"secrets that are files": {
-			compose: "{a: {image: x, secrets: [pass, {source: other, target: /etc/other}]}}\nsecrets: {pass: {file: ./pass.txt}, other: {environment: OTHER}}",
-			holds: map[string]string{
-				"graph/A/scripts/run.sh":           "(umask 077 && printf %s \"${OTHER:-}\" >'/etc/other')",
-				"graph/AMachine/target.properties": "docker.option.env.PASS = ${secret:demo.PASS}\n",
-			},
-			says: []Note{{"a", ToDo, "secrets", "pass is asked for by roboconf secret set demo.PASS; " +
-				"run.sh writes it to /run/secrets/pass"}},
-		},
+// project converts files that are written into a new folder. The shell has the variable FROM_SHELL.
+func project(t *testing.T, files map[string]string, from Source) (*Application, error) {
+	t.Helper()
+	dir := write(t, files, nil)
+	if from.Files == nil {
+		from.Files = []string{Find(dir)}
+	}
+	from.Files = slices.Clone(from.Files)
+	for i, name := range from.Files {
+		from.Files[i] = filepath.Join(dir, name)
+	}
+	from.Model, from.Root = filepath.Join(dir, from.Root, "roboconf"), filepath.Join(dir, from.Root)
+	from.LookupEnv = func(name string) (string, bool) { return "3", name == "FROM_SHELL" }
+	return ReadFrom(t.Context(), from, "demo")
+}
+
+// wantKeys checks lines "KEY = VALUE" of the recipe of a component, without escapes; "KEY" alone must be missing.
+func wantKeys(t *testing.T, app *Application, component, lines string) {
+	t.Helper()
+	text := app.text("graph/" + component + "/recipe.properties")
+	got := map[string]string{}
+	for _, e := range properties.Parse(text).Entries {
+		got[e.Key] = e.Value
+	}
+	for line := range strings.SplitSeq(lines, "\n") {
+		key, want, wanted := strings.Cut(strings.TrimLeft(line, "\t"), " =")
+		if value, has := got[key]; has != wanted || value != strings.TrimPrefix(want, " ") {
+			t.Errorf("%s: want %q in\n%s", component, line, text)
+		}
+	}
+	if found := findings(app); diag.Has(found, diag.Warning) {
+		t.Errorf("findings: %v\n%s", found, text)
+	}
+}
+
+func report(app *Application) string {
+	var b strings.Builder
+	for _, n := range app.Notes {
+		if n.Fate != Kept {
+			fmt.Fprintf(&b, "%s: %s: %s\n", n.At, n.Key, n.Text)
+		}
+	}
+	return b.String()
+}
+
+func TestKeysOfAService(t *testing.T) {
+	for service, want := range map[string]string{
+		`command: "a '${B:-x y}' $$c"`:    `command = a '${B:-x y}' $$c`,
+		`command: [a, "${B}", "<c>"]`:     `command = ["a", "${B}", "<c>"]`,
+		`command: "[ -f x ]"`:             `command = [ -f x ]`,
+		`command: null, entrypoint: []`:   "command\nentrypoint = []",
+		`entrypoint: ""`:                  "entrypoint = []",
+		`user: "${UID:-1}:${GID}"`:        "user = ${UID:-1}:${GID}",
+		`working_dir: /app, tty: true`:    "workdir = /app\ntty = true\nstdin",
+		`hostname: a, container_name: bc`: "hostname = a\naliases = bc",
+		`scale: "${FROM_SHELL}"`:          "aliases = web",
+
+		`environment: [A=$TOKEN, B, "C=", 'D=a\b #c', FROM_SHELL]`:           "env.A = $TOKEN\nenv-pass = B, FROM_SHELL\nenv.C =\nenv.D = a\\b #c",
+		`environment: {A: 1, B: null, c.d: "x ", E: '"q"'}`:                  "env.A = 1\nenv-pass = B\nenv.c.d = x \nenv.E = \"q\"",
+		`environment: {A: "${COMPOSE_PROJECT_NAME}-$$COMPOSE_PROJECT_NAME"}`: "env.A = shop-$$COMPOSE_PROJECT_NAME",
+		`env_file: [.env, {path: a.env, required: false, format: raw}]`:      "env-files = .env, optional:raw:a.env",
+		`labels: ["a.b=Host($$x)", c]`:                                       "label.a.b = Host($$x)\nlabel.c =",
+
+		`ports: [80, "${P:-81}:81", "7000-7010:7000-7010/udp"]`:  "ports = 80, ${P:-81}:81, 7000-7010:7000-7010/udp",
+		`ports: [{target: 80, published: "$P", host_ip: "::1"}]`: "ports = [::1]:$P:80",
+		`ports: ["8080:80", "6005-6015:81"], scale: 2`:           "ports = 80, 6005-6015:81",
+		`ports: [80], command: sleep infinity`:                   "ready = none",
+		`expose: [80], command: [tail, -f, /dev/null]`:           "ready = none",
+		`ports: [80], command: sh -c "sleep 5; serve"`:           "ready",
+
+		`volumes: [".:/app", /app/node_modules, "data:/d:ro", "~/x:/x"]`:    "volumes = .:/app, /app/node_modules, data:/d:ro, ~/x:/x",
+		`volumes: ["${PWD}/a:/a", "${DIR:-./b}:/b", "$NONE/c:/c"]`:          "volumes = ./a:/a, ${DIR:-./b}:/b, $NONE/c:/c",
+		`volumes: ["./a:/a:ro,z", "/etc/b:/b"]`:                             `volumes = ["./a:/a:ro,z", "/etc/b:/b"]`,
+		`volumes: [{type: bind, source: a, target: /a, read_only: true}]`:   "volumes = ./a:/a:ro",
+		`tmpfs: /a, volumes: [{type: tmpfs, target: /b, tmpfs: {size: 9}}]`: "option.tmpfs = /b:size=9,/a",
+
+		`secrets: [{source: s, target: t, uid: "5", mode: 0440}]`: "file./run/secrets/t = file:s.txt\n" +
+			"file-owner./run/secrets/t = 5:0\nfile-mode./run/secrets/t = 0440",
+		`configs: [inline, {source: file, target: /etc/f}]`: "file./inline = text:a $TOKEN\nvolumes = ./s.txt:/etc/f:ro",
+
+		`healthcheck: {test: [CMD, a, b], interval: 90s, timeout: 1.5s, retries: 2}`: `health = ["a", "b"]` +
+			"\nhealth.interval = 90s\nhealth.timeout = 1500ms\nhealth.retries = 2",
+		`healthcheck: {test: "a $$B"}`: "health = a $$B",
+		`healthcheck: {disable: true}`: "health = none",
+		`healthcheck: {interval: 1s}`:  "health\nhealth.interval = 1s",
+		`restart: unless-stopped`:      "restart = always",
+		`restart: "on-failure:4"`:      "restart = on-failure:4",
+		`stop_grace_period: 1m30s`:     "timeout.stop = 90s\nrestart = no",
+		`read_only: true, pid: host`:   "option.readonly-rootfs = true\noption.pid-mode = host",
+		`deploy: {restart_policy: {condition: on-failure, max_attempts: 2, delay: 3s}}`: "restart = on-failure:2\nrestart.delay = 3s",
+
+		`build: {context: sub, dockerfile: D, target: t, args: [A=$TOKEN, FROM_SHELL], secrets: [s]}`: "build = sub\n" +
+			"build.dockerfile = D\nbuild.target = t\nbuild.arg.A = $TOKEN\nbuild.pass = FROM_SHELL\nbuild.secret.s = file:s.txt",
+		`build: {context: sub, dockerfile_inline: FROM x}`: "build.dockerfile = ../roboconf/graph/Web/Dockerfile",
+		`build: "https://example.org/a.git#main"`:          "build = https://example.org/a.git#main",
 	} {
-		t.Run(name, func(t *testing.T) {
-			app := folder(t, map[string]string{"compose.yaml": "services: " + c.compose})
-			for file, text := range c.holds {
-				if !strings.Contains(app.text(file), text) {
-					t.Errorf("%s has no %q:\n%s", file, text, app.text(file))
-				}
+		t.Run(service, func(t *testing.T) {
+			app, err := project(t, map[string]string{
+				"compose.yaml": "name: shop\nservices:\n  web: {image: x, " + service + "}\nvolumes: {data: {}}\n" +
+					"secrets: {s: {file: s.txt}}\nconfigs: {inline: {content: a $TOKEN}, file: {file: s.txt}}\n",
+				".env": "TOKEN=hunter2\n", "s.txt": "hunter2",
+			}, Source{})
+			if err != nil {
+				t.Fatal(err)
 			}
-			for _, want := range c.says {
-				if !app.tells(want) {
-					t.Errorf("the report has no %v:\n%v", want, app.Notes)
-				}
-			}
-			for _, n := range app.Notes {
-				if c.silent && n.Fate != Kept && n.Fate != Idle {
-					t.Errorf("told without need: %v", n)
-				}
+			wantKeys(t, app, "Web", want)
+			if all := fmt.Sprint(app); strings.Contains(all, "hunter2") || strings.Contains(all, "\x00") {
+				t.Errorf("a value of .env or a mark is in %q", all)
 			}
 		})
 	}
 }
 
-func (a *Application) tells(want Note) bool {
-	for _, n := range a.Notes {
-		if n.Service == want.Service && n.Fate == want.Fate && n.Key == want.Key && strings.HasPrefix(n.Text, want.Text) {
-			return true
-		}
-	}
-	return false
-}
-
-// Paths are relative to the folder of the file that contains them, not to the working directory. Missing files are
-// reported.
-func TestFilesBesideTheComposeFile(t *testing.T) {
-	t.Chdir(t.TempDir())
-	if err := os.WriteFile("web.env", []byte("COLOUR=red"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	app := folder(t, map[string]string{
-		"compose.yaml": `
-include: [sub/compose.yaml]
+func TestDependencies(t *testing.T) {
+	app, err := project(t, map[string]string{"Dockerfile": "FROM shop-base:latest\n", "compose.yaml": `name: shop
 services:
-  web: {image: x, env_file: [web.env, .env.production, {path: may.env, required: false}], label_file: no.labels}
-  api: {extends: {file: sub/base.yaml, service: base}}
-`,
-		"web.env": "COLOUR=blue", "sub/base.env": "COLOUR=green", "sub/cache.env": "COLOUR=black",
-		"sub/compose.yaml": "services: {cache: {image: x, env_file: cache.env}}", "sub/base.yaml": "services: {base: {image: x, env_file: base.env}}",
-		"compose.override.yaml": "services: {web: {environment: {DEBUG: 'on'}}}",
-	})
-	for component, colour := range map[string]string{"Web": "blue", "Api": "green", "Cache": "black"} {
-		if env := app.text("graph/" + component + "/scripts/environment.sh"); !strings.Contains(env, "export COLOUR='"+colour+"'\n") {
-			t.Errorf("%s is not %s:\n%s", component, colour, env)
-		}
-	}
-	if !strings.Contains(app.text("graph/Web/scripts/environment.sh"), "export DEBUG='on'") {
-		t.Error("the override file beside it was not read")
-	}
-	for _, want := range []Note{{"web", ToDo, "env_file", ".env.production is not here"}, {"web", Left, "label_file", ""}, {"", Kept, "override", "compose.override.yaml"}} {
-		if !app.tells(want) {
-			t.Errorf("the report has no %v: %v", want, app.Notes)
-		}
-	}
-}
-
-func TestSeveralFilesAndAPipe(t *testing.T) {
-	t.Chdir(t.TempDir())
-	if err := os.WriteFile("more.yaml", []byte("services: {web: {image: 'b:${TAG}'}}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(".env", []byte("TAG=2"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	app, err := ReadFrom(t.Context(), Source{Files: []string{"-", "more.yaml"}, Stdin: strings.NewReader("name: piped\nservices: {web: {image: a, command: run}}")}, "")
+  web:
+    build: {additional_contexts: {assets: "service:assets"}}
+    environment: {CACHE: "redis://cache:6379"}
+    links: ["queue:mq"]
+    depends_on:
+      db: {condition: service_healthy}
+      migrate: {condition: service_completed_successfully}
+      mail: {condition: service_started, required: false}
+  base: {build: {dockerfile_inline: FROM x}}
+  assets: {image: assets, build: {dockerfile_inline: FROM x}}
+  migrate: {image: assets}
+  db: {image: x}
+  cache: {image: x}
+  queue: {image: x}
+  mail: {image: x, profiles: [mail]}
+  debug: {image: x, profiles: [debug]}
+`, ".env": "COMPOSE_PROFILES=debug\n"}, Source{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if app.Name != "piped" ||
-		!strings.Contains(app.text("graph/WebMachine/target.properties"), "docker.image = b:2\n") ||
-		!strings.Contains(app.text("graph/Web/scripts/run.sh"), "exec 'run'") {
-		t.Errorf("%s:\n%s", app.Name, app.text("graph/WebMachine/target.properties"))
+	wantKeys(t, app, "Web", "start-after = Mail, Queue\nbuild.context.assets = component:Assets\nbuild.after = Assets, Base")
+	wantKeys(t, app, "Migrate", "job = true\nbuild.after = Assets")
+	wantKeys(t, app, "Base", "image = shop-base")
+	wantKeys(t, app, "Queue", "aliases = mq")
+	if graph := app.text("graph/main.graph"); !strings.Contains(graph, "imports: Db.ip, Mail.ip (optional), Migrate.ip, Queue.ip;") {
+		t.Errorf("a name is no dependency:\n%s", graph)
+	}
+	if instances := app.text("instances/main.instances"); strings.Contains(instances, "mail") || !strings.Contains(instances, "debug") {
+		t.Errorf("only the profile of .env is on:\n%s", instances)
 	}
 }
 
-// Errors name the service and the key, in the words of this package.
-func TestErrorsNameServiceAndKey(t *testing.T) {
-	for text, want := range map[string]string{
-		"services: {web: {imagee: x}}":                                "service web: imagee is no key of a service; did you mean image?",
-		"services: {web: {image: x, ports: ['80:eighty']}}":           "service web, ports: invalid containerPort: eighty",
-		"services: {a: {image: x}, b: {image: x, deploy: {no: 1}}}":   "service b, deploy: additional properties 'no' not allowed",
-		"services: {a: {image: x, mem_limit: much}}":                  "service a, mem_limit: invalid size: 'much'",
-		"services: {a: {image: x, healthcheck: {test: true}}}":        "service a, healthcheck.test: must be a string",
-		"services: {a: {image: x, healthcheck: {interval: '${NO}'}}}": `service a, healthcheck.interval: time: invalid duration ""; .env gives no value to NO`,
-		"services:\n  a:\u00a0\n    image: x\n":                       "; line 2 of compose.yaml has U+00A0 (no-break space), which YAML takes for a letter: replace it",
-		"service: {a: {image: x}}":                                    "additional properties 'service' not allowed",
+// Paths start at the root, wherever their file is, and files merge as in Compose.
+func TestSeveralFiles(t *testing.T) {
+	files := map[string]string{
+		"compose.yaml":          "include: [db/compose.yaml]\nservices:\n  web: {extends: {file: base/web.yaml, service: web}, ports: ['80:80']}\n",
+		"compose.override.yaml": "services:\n  web: {ports: ['80:80', '81:81'], volumes: ['./other:/app'], environment: [A=2]}\n",
+		"compose.prod.yaml":     "services:\n  web: {ports: !override ['90:80'], environment: {A: 3}}\n",
+		"base/web.yaml":         "services:\n  web: {build: '${SRC:-src}', volumes: ['.:/app'], environment: {A: 1}}\n",
+		"db/compose.yaml":       "services:\n  db: {image: x, volumes: ['./${D:-data}:/d', '${ABS:-/srv}:/e'], environment: [OWN]}\n",
+		"db/.env":               "OWN=hunter2\n",
+	}
+	app, err := project(t, files, Source{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantKeys(t, app, "Web", "build = base/${SRC:-src}\nports = 80:80, 81:81\nvolumes = ./other:/app\nenv.A = 2")
+	wantKeys(t, app, "Db", "volumes = ./db/${D:-data}:/d, ${ABS:-/srv}:/e\nenv-pass = OWN")
+	if !slices.Equal(app.Sources, []string{"compose.yaml", "compose.override.yaml"}) ||
+		!strings.Contains(report(app), "not read: compose.prod.yaml;") {
+		t.Errorf("%v\n%s", app.Sources, report(app))
+	}
+	if app, err = project(t, files, Source{Files: []string{"compose.yaml", "compose.prod.yaml"}, Root: "model"}); err != nil {
+		t.Fatal(err)
+	}
+	wantKeys(t, app, "Web", "ports = 90:80\nvolumes = ../base:/app\nenv.A = 3")
+}
+
+func TestFindingsAreAtTheirLines(t *testing.T) {
+	app, err := project(t, map[string]string{".env.prod.example": "", "Dockerfile": "FROM x\nENTRYPOINT [\"/init\"]\n", "compose.yaml": `
+x-common: &common
+  cap_drop: [ALL]
+services:
+  web:
+    <<: *common
+    build: .
+    env_file: .env.prod
+    network_mode: host
+    mem_limit: ${MEMORY:-1g}
+    environment: {A: "${NEEDED:?}", B: $EMPTY}
+    volumes:
+      - data:/data
+      - /var/run/docker.sock:/var/run/docker.sock
+  db:
+    build: nowhere
+    pid: "service:web"
+    networks: [back]
+    secrets: [key]
+networks: {back: {internal: true}}
+volumes:
+  data: {external: true}
+secrets: {key: {external: true}}
+`}, Source{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want := range strings.Lines(`3: cap_drop: left out
+7: build: it starts with s6-overlay
+8: env_file: .env.prod is missing; create it from the sample: cp .env.prod.example .env.prod
+9: network_mode: left out
+10: mem_limit: the model has the value
+11: : NEEDED is required
+11: : without a value, and so empty: EMPTY;
+14: volumes: /var/run/docker.sock is outside of the project
+16: build: nowhere/Dockerfile is missing
+17: pid: service:web is left out
+19: secrets: key is left out
+20: networks: back, default become one network
+20: networks.back: internal is left out
+22: volumes.data: this external volume`) {
+		if want = "compose.yaml:" + strings.TrimSpace(want); !strings.Contains(report(app), want) {
+			t.Errorf("no %q in\n%s", want, report(app))
+		}
+	}
+}
+
+func TestWhatComposeRefusesIsRefused(t *testing.T) {
+	for service, want := range map[string]string{
+		"healthcheck:\n      start_interval: 1s": "compose.yaml:5: service web: healthcheck.start_interval requires",
+		"restart: sometimes":                     "compose.yaml:4: service web: restart must be",
+		"volumes: ['data:/data']":                "undefined volume data",
+		"mem_limit: $SIZE":                       "neither .env nor the shell gives a value to SIZE",
+		"command: 'echo ${'":                     "compose.yaml:4: service web, command",
 	} {
-		file := filepath.Join(t.TempDir(), "compose.yaml")
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
+		_, err := read(t, "services:\n  web:\n    image: x\n    "+service+"\n")
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", service, err, want)
 		}
-		_, err := ReadFrom(t.Context(), Source{Files: []string{file}}, "")
-		if err == nil || !strings.HasPrefix(err.Error(), "read "+file+": ") || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s\n got %v\nwant %s", text, err, want)
-		}
-	}
-}
-
-// An image whose tag has no value is written without the tag and reported, because every engine would reject it.
-func TestAnImageWithoutItsTagIsTold(t *testing.T) {
-	app := folder(t, map[string]string{"compose.yaml": "services: {web: {image: 'example.org:5000/web:${TAG}'}}"})
-	if !strings.Contains(app.text("graph/WebMachine/target.properties"), "docker.image = example.org:5000/web\n") ||
-		!app.tells(Note{"web", ToDo, "image", "example.org:5000/web:${TAG} lacks its tag"}) {
-		t.Error(app.Notes)
 	}
 }

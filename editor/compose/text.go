@@ -53,7 +53,10 @@ func variables(file, format string, known types.Mapping, lookup dotenv.LookupFn)
 
 // others rejects files that a Compose file includes or extends if the library would misread their encoding: it opens
 // them itself, and supports only UTF-8 and UTF-16.
-type others struct{ dir string }
+type others struct {
+	dir   string
+	lines *lines // gets the files that can be read
+}
 
 func (o others) path(name string) string {
 	if filepath.IsAbs(name) {
@@ -64,7 +67,11 @@ func (o others) path(name string) string {
 
 // Accept returns true for a file that Load must reject.
 func (o others) Accept(name string) bool {
-	_, form, err := textfile.ReadFile(o.path(name))
+	if info, err := os.Stat(o.path(name)); err != nil || !info.Mode().IsRegular() || !isYAML(name) {
+		return false
+	}
+	text, form, err := textfile.ReadFile(o.path(name))
+	o.lines.add(o.path(name), textfile.EndLines(text), true)
 	return err == nil && (form.Encoding == textfile.Windows1252 || !form.Readable())
 }
 
@@ -75,3 +82,11 @@ func (o others) Load(_ context.Context, name string) (string, error) {
 
 // Dir is never called, because nothing is loaded.
 func (o others) Dir(string) string { return o.dir }
+
+// readText reads a file of the project. It refuses a pipe or a device, which may never end.
+func readText(file string) (string, error) {
+	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
+		return "", errors.New("it is not a regular file")
+	}
+	return legible(textfile.ReadFile(file))
+}

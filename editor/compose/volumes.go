@@ -3,89 +3,182 @@ package compose
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/model/image"
 )
 
-// describeVolumes converts volumes and mounted files (compose-spec, 05-services.md: volumes).
-func (c *conversion) describeVolumes(s *service) {
+// convertVolumes converts volumes and mounted files (compose-spec, 05-services.md: volumes, volumes_from).
+func (c *conversion) convertVolumes(s *service) {
 	for _, v := range s.Volumes {
-		switch names := c.unset(v); {
-		case names != "":
-			mount := strings.TrimPrefix(c.relative(v.Source)+":"+v.Target, ":")
-			c.askUnset(s.Name, "volumes", names, mount+" is not mounted")
-		case v.Type == types.VolumeTypeBind:
-			c.describeBind(s, v)
-		case v.Type == types.VolumeTypeTmpfs:
-			c.describeMemory(s, v)
-		case v.Type != types.VolumeTypeVolume:
-			c.note(s.Name, Left, "volumes", "%s: a machine mounts nothing of the type %s", v.Target, v.Type)
-		case v.Source == "":
-			c.note(s.Name, Changed, "volumes", "%s lives on its machine, and goes with it", v.Target)
-		case bool(c.project.Volumes[v.Source].External):
-			c.keep(s, ToDo, v, "it exists outside of the file, so let deploy.sh fetch its data")
-		case c.mounts(v.Source) > 1:
-			c.keep(s, Changed, v, "each service has its own, since machines share no files")
-		default:
-			c.keep(s, Kept, v, "it outlives its machine")
+		c.convertVolume(s, v)
+	}
+	for _, from := range s.VolumesFrom {
+		name, mode, _ := strings.Cut(from, ":")
+		other := c.named(name)
+		if other == nil {
+			c.note(s.Name, Left, "volumes_from", "%s is left out: it is no service of the application", from)
+			continue
+		}
+		c.note(s.Name, Changed, "volumes_from", "it gets the named volumes and mounts of %s, not anonymous ones", name)
+		for _, v := range other.Volumes {
+			same := func(own types.ServiceVolumeConfig) bool { return own.Target == v.Target }
+			if mode == "ro" {
+				v.ReadOnly, v.Extensions = true, nil
+			}
+			if v.Source != "" && !slices.ContainsFunc(s.Volumes, same) {
+				c.convertVolume(s, v)
+			}
 		}
 	}
 }
 
-// mounts returns the number of services that use a volume.
-func (c *conversion) mounts(volume string) (n int) {
-	for _, s := range c.services {
-		if slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool { return v.Source == volume }) {
-			n++
-		}
+func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
+	at := c.lines.findItem(s.Name, "volumes", v.Target)
+	rest, isShort := v.Extensions[shortSyntax].(string)
+	if !isShort {
+		rest = v.Target + volumeOptions(v)
 	}
-	return n
+	if !path.IsAbs(rest) && !strings.HasPrefix(rest, "$") {
+		rest = "/" + rest // as the engine reads it
+	}
+	switch {
+	case v.Type == types.VolumeTypeTmpfs:
+		s.setOption("tmpfs", v.Target+tmpfsOptions(v))
+	case v.Type == types.VolumeTypeBind:
+		c.mount(s, at, v.Source, rest)
+	case v.Type != types.VolumeTypeVolume:
+		c.noteAt(at, s.Name, Left, "volumes", "%s is left out: a machine mounts nothing of the type %s", v.Target, v.Type)
+	case v.Source == "":
+		c.addVolume(s, at, splitOutside(rest)[0])
+	default:
+		if v.Volume != nil && v.Volume.Subpath != "" {
+			c.noteAt(at, s.Name, Left, "volumes", "subpath is left out: %s has the whole volume %s", v.Target, v.Source)
+		}
+		c.noteVolume(v.Source)
+		c.addVolume(s, at, strings.TrimLeft(v.Source, "_.-")+":"+rest)
+	}
 }
 
-// keep stores a folder of the machine in a volume that outlives the machine (docker.volumes). Names of volumes may
-// contain letters, digits and hyphens.
-func (c *conversion) keep(s *service, fate Fate, v types.ServiceVolumeConfig, why string) {
-	folder := path.Clean(c.vault.spelled(v.Target))
-	if !path.IsAbs(folder) || folder == "/" || strings.ContainsAny(folder, ":,") {
-		c.note(s.Name, Left, "volumes", "%s is no folder that can be kept", v.Target)
+// addVolume adds an item to the key volumes, and reports whether it is valid.
+func (c *conversion) addVolume(s *service, at Position, item string) bool {
+	if _, err := image.ParseVolume(item); err != nil && !hasVariable(item) {
+		c.noteAt(at, s.Name, Left, "volumes", "%s is left out: it %v", item, err)
+		return false
+	}
+	s.volumes = append(s.volumes, item)
+	return true
+}
+
+// mount adds a path of the host. rest is its target with the options.
+func (c *conversion) mount(s *service, at Position, source, rest string) {
+	written, onDisk := c.pathOf(source)
+	if !c.addVolume(s, at, written+":"+rest) {
 		return
 	}
-	base := cmp.Or(strings.Trim(notInNames.ReplaceAllString(path.Base(v.Source), "-"), "-"), "data")
-	name := base
-	for n := 2; s.sources[name] != "" && s.sources[name] != v.Source; n++ {
-		name = fmt.Sprintf("%s-%d", base, n)
+	s.mounts = append(s.mounts, written+":"+rest)
+	if strings.HasPrefix(written, "~") || onDisk != "" && !filepath.IsLocal(relative(c.source.Root, onDisk)) {
+		c.noteAt(at, s.Name, Changed, "volumes", "%s is outside of the project, so up asks for your consent", written)
 	}
-	s.sources[name] = v.Source
-	s.volumes = append(s.volumes, name+":"+folder)
-	c.note(s.Name, fate, "volumes", "%s is kept by docker.volumes: %s", folder, why)
 }
 
-// describeMemory converts a volume in memory to an option of the container.
-func (c *conversion) describeMemory(s *service, v types.ServiceVolumeConfig) {
-	text := c.vault.spelled(v.Target)
+func volumeOptions(v types.ServiceVolumeConfig) string {
+	var options []string
+	if v.ReadOnly {
+		options = append(options, "ro")
+	}
+	if v.Volume != nil && v.Volume.NoCopy {
+		options = append(options, "nocopy")
+	}
+	if b := v.Bind; b != nil {
+		options = append(options, strings.Fields(b.SELinux+" "+b.Propagation)...)
+	}
+	return strings.TrimSuffix(":"+strings.Join(options, ","), ":")
+}
+
+func tmpfsOptions(v types.ServiceVolumeConfig) string {
+	var options []string
 	if t := v.Tmpfs; t != nil && t.Size != 0 {
-		text += fmt.Sprintf(":size=%d", t.Size)
+		options = append(options, fmt.Sprint("size=", int64(t.Size)))
 	}
-	s.setOption("tmpfs", text)
-	c.note(s.Name, Kept, "volumes", "docker.option.run.tmpfs = %s in target.properties", text)
+	if t := v.Tmpfs; t != nil && t.Mode != 0 {
+		options = append(options, fmt.Sprintf("mode=%o", t.Mode))
+	}
+	return strings.TrimSuffix(":"+strings.Join(options, ","), ":")
 }
 
-// describeBind converts a mounted folder or file of the host. Compose creates a missing folder, which then contains
-// data.
-func (c *conversion) describeBind(s *service, v types.ServiceVolumeConfig) {
-	from := c.relative(v.Source)
-	_, err := os.Stat(v.Source)
-	switch {
-	case path.IsAbs(from):
-		c.note(s.Name, Left, "volumes", "%s is %s of the host: a machine sees nothing of that", v.Target, from)
-	case err != nil:
-		c.keep(s, Changed, v, "its data are in a volume of the engine, not in "+from)
-	default:
-		c.note(s.Name, ToDo, "volumes", "%s is %s: copy it into the files folder of the recipe, "+
-			"and let deploy.sh put it there", v.Target, from)
+// noteVolume reports the settings of a named volume that are lost.
+func (c *conversion) noteVolume(name string) {
+	switch v, key := c.project.Volumes[name], "volumes."+name; {
+	case bool(v.External):
+		c.note("", Left, key, "this external volume is not used: the application gets an empty one of its own")
+	case v.Driver != "" && v.Driver != "local" || len(v.DriverOpts) > 0:
+		c.note("", Left, key, "its driver and options are left out: it is a plain volume of the engine")
+	case v.Name != "":
+		c.note("", Changed, key, "it is named after the application, so the data of %s are not in it", v.Name)
 	}
+}
+
+// convertFiles converts secrets and configs, which are files for the program (compose-spec, 09-secrets.md,
+// 08-configs.md).
+func (c *conversion) convertFiles(s *service) {
+	for _, use := range s.Secrets {
+		from := c.content(s, "secrets", use.Source, types.FileObjectConfig(c.project.Secrets[use.Source]))
+		s.setFile("/run/secrets", types.FileReferenceConfig(use), from)
+	}
+	for _, use := range s.Configs {
+		config := types.FileObjectConfig(c.project.Configs[use.Source])
+		if from := c.content(s, "configs", use.Source, config); config.File == "" {
+			s.setFile("/", types.FileReferenceConfig(use), from)
+		} else {
+			c.mount(s, c.lines.find(s.Name, "configs"), config.File, path.Join("/", cmp.Or(use.Target, use.Source))+":ro")
+		}
+	}
+}
+
+// setFile sets the keys of a file with a content. A relative target starts at folder.
+func (s *service) setFile(folder string, use types.FileReferenceConfig, content string) {
+	at := cmp.Or(use.Target, use.Source)
+	if content == "" {
+		return
+	}
+	if !path.IsAbs(at) {
+		at = path.Join(folder, at)
+	}
+	s.set(image.KeyFile+at, content)
+	if use.UID+use.GID != "" {
+		s.set(image.KeyFileOwner+at, cmp.Or(use.UID, "0")+":"+cmp.Or(use.GID, "0"))
+	}
+	if use.Mode != nil {
+		s.set(image.KeyFileMode+at, fmt.Sprintf("%04o", *use.Mode&0o777))
+	}
+}
+
+// content returns where a secret or a config has its content from; "" if that is outside of the project.
+func (c *conversion) content(s *service, section, name string, f types.FileObjectConfig) string {
+	key := section + "." + name
+	switch {
+	case f.File != "":
+		written, onDisk := c.pathOf(f.File)
+		if onDisk != "" && !exists(onDisk) {
+			c.note("", ToDo, key, "%s is missing; create it", c.lines.shown(onDisk))
+		}
+		return image.FromFile + undotted(written)
+	case f.Environment != "":
+		if _, known := c.lookup(f.Environment); !known && f.Content != "" {
+			c.noteForeign(c.lines.find("", key), f.Environment)
+		} else if !known {
+			c.note("", ToDo, key, "%s has no value; set it in .env or in the shell", f.Environment)
+		}
+		return image.FromVariable + f.Environment
+	case bool(f.External) || f.Content == "":
+		c.note(s.Name, Left, section, "%s is left out: it is external or empty; give it a file or a variable", name)
+		return ""
+	}
+	return image.FromText + f.Content
 }

@@ -75,7 +75,7 @@ func applicationOf(path string) (string, bool) {
 		return workspace.ProjectOf(app), true
 	}
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
-		for _, sign := range []string{"descriptor", "src/main/model/descriptor"} {
+		for _, sign := range []string{"descriptor", "src/main/model/descriptor", workspace.ModelFolder + "/descriptor"} {
 			if isFile(pathOf(dir, sign+"/application.properties")) {
 				return workspace.ProjectOf(dir), true
 			}

@@ -46,7 +46,7 @@ func Discover(root string) ([]string, error) {
 			return nil // a folder that cannot be read is skipped
 		case path != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules"):
 			return fs.SkipDir
-		case isApplication(path):
+		case isApplication(path) || ModelOf(path) != path:
 			found = append(found, ProjectOf(path))
 			return fs.SkipDir
 		}
@@ -55,9 +55,27 @@ func Discover(root string) ([]string, error) {
 	return found, err
 }
 
+// ModelFolder is the folder in which a project with files of its own has its model.
+const ModelFolder = "roboconf"
+
+// ModelOf returns the ModelFolder of a project that has an application in it. Any other folder is returned as it is,
+// also one that has a descriptor itself.
+func ModelOf(dir string) string {
+	described := func(dir string) bool {
+		_, err := os.Stat(filepath.Join(dir, "descriptor", "application.properties"))
+		return err == nil
+	}
+	if model := filepath.Join(dir, ModelFolder); dir != "" && described(model) && !described(dir) {
+		return model
+	}
+	return dir
+}
+
 // ProjectOf returns the folder of the build project around an application (MOD-11), or the folder of the application.
-// The descriptor may use values that only the build project defines.
+// The descriptor may use values that only the build project defines. The root of a project stands for its model, see
+// ModelOf.
 func ProjectOf(dir string) string {
+	dir = ModelOf(dir)
 	abs, err := filepath.Abs(dir)
 	if err != nil || !strings.HasSuffix(filepath.ToSlash(abs), "/src/main/model") {
 		return dir

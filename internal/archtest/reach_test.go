@@ -121,7 +121,7 @@ var mayReach = []importRule{
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/compose", "it reads another format, which only new projects need", language + yaml + `
-		runtime/plugin/mustache`},
+		internal/javaprops`},
 	{"editor/filesearch", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/langquery", noScreen, language},
 	{"editor/lsp/...", "the language server does not know the terminal", language + `
@@ -172,7 +172,8 @@ var mayReach = []importRule{
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
 	{"internal/resolved", "it reads a model", "model model/source"},
 	{"internal/scaffold", "it writes files, then checks them", language + yaml + `
-		editor/compose runtime/plugin/mustache samples`},
+		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/atomicfile
+		internal/javaprops samples`},
 	{"internal/secret", leaf, ""},
 	{"internal/secretenv", leaf, ""},
 	{"internal/seed", leaf, ""},

@@ -38,11 +38,8 @@ func Empty(dir string) error {
 
 func createEmpty(dir, name string) error {
 	return create(dir, name, func(tmp string) error {
-		for file, text := range emptyFiles { // any order: each has its own name
-			file = filepath.Join(tmp, filepath.FromSlash(file))
-			if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o644)); err != nil {
-				return err
-			}
+		if err := writeAll(tmp, emptyFiles); err != nil {
+			return err
 		}
 		return claim(tmp, "empty", name)
 	})

@@ -185,25 +185,29 @@ func rename(dir, name string) error {
 	return nil
 }
 
-// FromCompose creates an application that was converted from Compose files.
+// FromCompose creates an application that was converted from Compose files. Its README has the report.
 func FromCompose(dir string, app *compose.Application) error {
-	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, app) }); err != nil {
+	files := textsOf(app)
+	files["README.md"] = readme(app)
+	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, files) }); err != nil {
 		return fmt.Errorf("create %s: %w", dir, err)
 	}
 	return nil
 }
 
-func writeAll(dir string, app *compose.Application) error {
+// textsOf returns the files of an application by name.
+func textsOf(app *compose.Application) map[string]string {
+	texts := map[string]string{}
 	for _, f := range app.Files {
-		to := filepath.Join(dir, filepath.FromSlash(f.Name))
-		if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-			return err
-		}
-		mode := os.FileMode(0o644)
-		if f.Executable {
-			mode = 0o755
-		}
-		if err := os.WriteFile(to, []byte(f.Text), mode); err != nil {
+		texts[f.Name] = f.Text
+	}
+	return texts
+}
+
+func writeAll(dir string, files map[string]string) error {
+	for name, text := range files { // any order: each has its own name
+		to := filepath.Join(dir, filepath.FromSlash(name))
+		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, []byte(text), 0o644)); err != nil {
 			return err
 		}
 	}

@@ -21,7 +21,7 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 	inFolder := func(file string) bool { return strings.HasPrefix(file, recipe.Scripts+"/") }
 	policy := r.graph.Policy(c.Name)
 	if len(files) > 0 && !slices.ContainsFunc(files, inFolder) && !r.hasScriptsFolder(dir) && !policy.Service() &&
-		policy.Packages == "" {
+		!policy.Image && policy.Packages == "" {
 		return []diag.Problem{onType(diag.RecScriptNoScriptsDir, c.Name, c.Origin, detail(diag.KindComponent, c.Name))}
 	}
 	heir := r.toldAbove(c, dir)

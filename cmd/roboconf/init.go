@@ -1,0 +1,150 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/charmbracelet/x/term"
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/internal/shellword"
+)
+
+type initOptions struct {
+	from   []string
+	port   uint16
+	dryRun bool
+}
+
+const initLong = `Reads the Compose file of a project, or else its Dockerfile, and writes the model into the folder roboconf.
+No other file changes. With a Dockerfile, the lines of a Procfile name the processes. What cannot be honoured is listed
+with its line. Values of .env and of the shell are not copied: they are read when a plan is made.
+
+Run it again after these files changed. It shows the difference, keeps your edits of the model, and remembers --from
+and --port.`
+
+func initCommand(s streams) *cobra.Command {
+	var o initOptions
+	cmd := &cobra.Command{
+		Use:   "init [--from FILE]... [--port PORT] [--dry-run] [DIR]",
+		Short: "Create the model of a project from its Compose file or Dockerfile",
+		Long:  initLong,
+		Example: "  roboconf init\n  roboconf init --from compose.yaml --from compose.dev.yaml\n" +
+			"  roboconf init --from Dockerfile --port 3000",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("port") && o.port == 0 {
+				return errors.New("--port 0: use a port from 1 to 65535")
+			}
+			return o.run(cmd.Context(), s, projectFolder(args))
+		},
+	}
+	cmd.Flags().StringArrayVar(&o.from, "from", nil, "the Dockerfile, or Compose files, which are merged in order")
+	cmd.Flags().Uint16Var(&o.port, "port", 0, "with a Dockerfile: the port on which the program listens")
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")
+	return cmd
+}
+
+// projectFolder returns the root of the project that a user named, or of the one around the current folder.
+func projectFolder(args []string) string {
+	dir := "."
+	if len(args) > 0 {
+		dir = args[0]
+	} else if compose.Find(dir) == "" {
+		dir = currentFolder()
+	}
+	if root := scaffold.RootOf(dir); root != "" {
+		return root
+	}
+	if len(args) == 0 {
+		return "."
+	}
+	return dir
+}
+
+func (o initOptions) run(ctx context.Context, s streams, root string) error {
+	if err := o.write(ctx, s, root); err != nil || o.dryRun {
+		return err
+	}
+	next := "roboconf up"
+	if filepath.Clean(root) != projectFolder(nil) {
+		next += " " + shellword.File(root)
+	}
+	_, err := fmt.Fprintf(s.cleaned().out, "next: %s\n", next)
+	return err
+}
+
+// write creates or updates the model of a project, and prints what it did.
+func (o initOptions) write(ctx context.Context, s streams, root string) error {
+	var p *scaffold.Plan
+	failed, err := interruptible(ctx, func() (err error) {
+		p, err = scaffold.PlanInit(ctx, root, scaffold.InitOptions{From: o.from, Port: o.port, LookupEnv: os.LookupEnv})
+		return err
+	})
+	if err = errors.Join(err, failed); err != nil {
+		return err
+	}
+	if !o.dryRun {
+		if err := p.Apply(); err != nil {
+			return translate(s, p.Model, err)
+		}
+	}
+	_, err = fmt.Fprintln(s.cleaned().out, strings.Join(append(p.Report(), p.Outcome(!o.dryRun)), "\n"))
+	return err
+}
+
+// lacksModel returns the file from which a project can get a model; "" if it has a model, or no such file.
+func lacksModel(dir string) string {
+	described := func(dir string) bool { return isRegular(filepath.Join(dir, "descriptor", "application.properties")) }
+	if described(workspace.ModelOf(dir)) || described(filepath.Join(dir, "src/main/model")) || hasGraphFile(dir) {
+		return ""
+	}
+	return compose.Find(dir)
+}
+
+// offerInit returns the folder of the application. For a project without a model, it asks whether to create one; it
+// names the command if there is no terminal.
+func offerInit(ctx context.Context, s streams, dir string) (string, error) {
+	file := lacksModel(dir)
+	if file == "" {
+		return dir, nil
+	}
+	missing := fmt.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
+	if in, is := s.in.(*os.File); !is || !term.IsTerminal(in.Fd()) {
+		return "", missing
+	}
+	fmt.Fprintf(s.err, "This project has no model yet. Create it in %s from %s, as roboconf init does? [Y/n] ",
+		filepath.Join(dir, workspace.ModelFolder), file)
+	answer, err := readLine(ctx, s.in, nil)
+	if err != nil {
+		return "", err
+	}
+	if strings.TrimSpace(answer) != "" && !isYes(answer) {
+		return "", missing
+	}
+	s.out = s.err // the output of up may be JSON
+	err = initOptions{}.write(ctx, s, dir)
+	return workspace.ModelOf(dir), err
+}
+
+// initLine returns the command that creates or updates the model of a project.
+func initLine(root string) string {
+	if filepath.Clean(root) == projectFolder(nil) {
+		return "roboconf init"
+	}
+	return "roboconf init " + shellword.File(root)
+}
+
+// tellIfOutdated says in one line that the files of a project no longer match its model.
+func tellIfOutdated(ctx context.Context, s streams, model string) {
+	if reason := scaffold.Outdated(ctx, model, os.LookupEnv); reason != "" {
+		s.say("%s; update the model with: %s", reason, initLine(scaffold.RootOf(model)))
+	}
+}

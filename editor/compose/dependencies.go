@@ -1,0 +1,132 @@
+package compose
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+// dependency is a service that another one needs.
+type dependency struct {
+	on       *service
+	optional bool
+	// plain means that it waits for the start only, not for health or the end.
+	plain bool
+}
+
+// count sets the number of machines of each service. A service with a profile has none (compose-spec, 15-profiles.md),
+// unless the profile is selected, or another service needs it.
+func (c *conversion) count() {
+	selected, _ := c.lookup(profilesVariable)
+	profiles := strings.FieldsFunc(selected, func(r rune) bool { return r == ',' || r == ' ' })
+	running := map[*service]bool{nil: true}
+	var run func(s *service)
+	run = func(s *service) {
+		if running[s] {
+			return
+		}
+		running[s] = true
+		for name, d := range s.DependsOn {
+			if d.Required {
+				run(c.named(name))
+			}
+		}
+	}
+	for _, s := range c.services {
+		if s.HasProfile(profiles) {
+			run(s)
+		}
+	}
+	for _, s := range c.services {
+		if s.copies = s.GetScale(); !running[s] {
+			s.copies = 0
+			c.note(s.Name, Changed, "profiles", "it has no instance; to run it, set %s=%s in .env and convert again",
+				profilesVariable, s.Profiles[0])
+		}
+		if s.Image == "" && s.Build == nil { // a provider
+			s.copies = 0
+		}
+		if s.Deploy != nil && s.Deploy.Mode != "" && s.Deploy.Mode != "replicated" {
+			c.note(s.Name, Changed, "deploy.mode", "%s: one machine in place of one on each node", s.Deploy.Mode)
+		}
+	}
+}
+
+// readDependencies converts depends_on and links to imports (compose-spec, 05-services.md). A service whose success
+// another one waits for is a job. The library has refused cycles.
+func (c *conversion) readDependencies(s *service) {
+	need := func(name string, d types.ServiceDependency) {
+		on := c.named(name)
+		if on == nil || on == s || slices.ContainsFunc(s.imports, func(d dependency) bool { return d.on == on }) {
+			return
+		}
+		completed := d.Condition == types.ServiceConditionCompletedSuccessfully
+		on.job = on.job || completed
+		s.imports = append(s.imports, dependency{
+			on: on, optional: !d.Required || on.copies == 0 && s.copies > 0,
+			plain: !completed && d.Condition != types.ServiceConditionHealthy,
+		})
+	}
+	for _, name := range sortedKeys(s.DependsOn) {
+		need(name, s.DependsOn[name])
+	}
+	for _, link := range slices.Concat(s.Links, s.VolumesFrom) {
+		name, _, _ := strings.Cut(link, ":")
+		need(name, types.ServiceDependency{Required: true})
+	}
+}
+
+// aliases returns the names of a service besides that of its instance.
+func (c *conversion) aliases(s *service) (names []string) {
+	if s.instance != s.Name || s.copies > 1 {
+		names = append(names, s.Name)
+	}
+	names = append(names, s.ContainerName)
+	for _, network := range sortedKeys(s.Networks) {
+		if n := s.Networks[network]; n != nil {
+			names = append(names, n.Aliases...)
+		}
+	}
+	for _, other := range c.services {
+		for _, link := range other.Links {
+			if name, alias, _ := strings.Cut(link, ":"); name == s.Name {
+				names = append(names, alias)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
+		return name == "" || name == s.instance && s.copies <= 1
+	})
+}
+
+// noteNetworks reports what is lost because an application has one network.
+func (c *conversion) noteNetworks() {
+	var used []string
+	for _, s := range c.services {
+		if len(s.Networks) == 0 {
+			used = append(used, "default")
+		}
+		for _, name := range sortedKeys(s.Networks) {
+			used = append(used, name)
+			if n := s.Networks[name]; n != nil && n.Ipv4Address+n.Ipv6Address+n.MacAddress != "" {
+				c.note(s.Name, Left, "networks", "the fixed address in %s is left out: the engine chooses one", name)
+			}
+		}
+	}
+	slices.Sort(used)
+	if used = slices.Compact(used); len(used) > 1 {
+		c.note("", Changed, "networks", "%s become one network, so all services reach each other", strings.Join(used, ", "))
+	}
+	for _, name := range used {
+		switch n, key := c.project.Networks[name], "networks."+name; {
+		case bool(n.External):
+			c.note("", Left, key, "this external network is not joined, so its other containers are not reached")
+		case n.Internal:
+			c.note("", Left, key, "internal is left out, so its services reach the outside")
+		case n.Driver != "" && n.Driver != "bridge" || len(n.DriverOpts)+len(n.Ipam.Config) > 0:
+			c.note("", Left, key, "its driver and addresses are left out: the engine chooses them")
+		}
+	}
+}

@@ -1,0 +1,207 @@
+package compose
+
+// treatment defines how a key of a Compose file is converted.
+type treatment struct {
+	// Fate is "" for a key that other code of this package converts and reports.
+	Fate Fate
+	Text string
+	// option is the name of the option of the container, see image.KeyOption.
+	option string
+	// only is the one value that the option can have; "" if it can have any.
+	only string
+	// consent means that the option opens the host to the container.
+	consent bool
+	// usual are values that need no note.
+	usual []string
+	// whole means that other code handles all keys below it.
+	whole bool
+}
+
+func own(text string) treatment               { return treatment{Text: text} }
+func all(text string) treatment               { return treatment{Text: text, whole: true} }
+func left(text string) treatment              { return treatment{Fate: Left, Text: text} }
+func idle(text string) treatment              { return treatment{Fate: Idle, Text: text} }
+func option(name string) treatment            { return treatment{Fate: Kept, option: name} }
+func (t treatment) but(v ...string) treatment { t.usual = v; return t }
+func (t treatment) asked() treatment          { t.consent = true; return t }
+
+// ofHost is the option for a namespace, which a container can share with the host only.
+func ofHost(name string) treatment {
+	return treatment{Fate: Kept, option: name, only: "host", consent: true, Text: "only that of the host can be shared"}
+}
+
+const (
+	noOption    = "a machine has no such option"
+	noNodes     = "there are no nodes"
+	rootOfAgent = "the agent of the machine needs the privileges of root"
+)
+
+// ofService defines how the keys of a service are converted (compose-spec, 05-services.md, deploy.md, build.md). A key
+// that is missing here has its subkeys here. A test checks that all keys of the library are covered.
+var ofService = map[string]treatment{
+	"annotations":         option("annotations"),
+	"attach":              idle("it selects whose output is shown"),
+	"blkio_config":        left(noOption),
+	"build":               own("`build`, from the root of the project"),
+	"cap_add":             option("cap-add").asked(),
+	"cap_drop":            left(rootOfAgent),
+	"cgroup":              option("cgroupns-mode"),
+	"cgroup_parent":       option("cgroup-parent"),
+	"command":             own("`command`"),
+	"configs":             all("a read-only item of `volumes` for a file, else `file.PATH`"),
+	"container_name":      own("an item of `aliases`"),
+	"cpu_count":           left(noOption),
+	"cpu_percent":         left(noOption),
+	"cpu_period":          option("cpu-period"),
+	"cpu_quota":           option("cpu-quota"),
+	"cpu_rt_period":       option("cpu-realtime-period"),
+	"cpu_rt_runtime":      option("cpu-realtime-runtime"),
+	"cpu_shares":          option("cpu-shares"),
+	"cpus":                option("nano-cpus"),
+	"cpuset":              option("cpuset-cpus"),
+	"credential_spec":     left("only for Windows containers"),
+	"depends_on":          own("an import, and an item of `start-after` unless it waits for more"),
+	"develop":             idle("only `docker compose watch` reads it"),
+	"device_cgroup_rules": option("device-cgroup-rules"),
+	"devices":             option("devices").asked(),
+	"dns":                 option("dns"),
+	"dns_opt":             option("dns-options"),
+	"dns_search":          option("dns-search"),
+	"dockerfile":          left("write it below `build`"),
+	"domainname":          left(noOption),
+	"entrypoint":          own("`entrypoint`"),
+	"env_file":            all("`env-files`; a missing file is a finding"),
+	"environment":         own("`env.NAME`; `env-pass` without a value"),
+	"expose":              own("the first port is exported as `port`"),
+	"extends":             idle("the keys of the extended service are included"),
+	"external_links":      left("containers outside of the application are not reached by name"),
+	"extra_hosts":         option("extra-hosts"),
+	"gpus":                left(noOption),
+	"group_add":           option("group-add"),
+	"healthcheck":         all("`health` and `health.*`"),
+	"hostname":            own("`hostname`"),
+	"image":               own("`image`; with `build`, the tag to set"),
+	"init":                idle("a machine always has an init process"),
+	"ipc":                 ofHost("ipc-mode").but("private", "shareable"),
+	"isolation":           left("only for Windows containers").but("default"),
+	"label_file":          left("write the labels as `label.NAME`"),
+	"labels":              own("`label.NAME`"),
+	"links":               own("as `depends_on`; the alias goes to `aliases` of the other service"),
+	"log_driver":          left("`roboconf logs` shows the output"),
+	"log_opt":             left("`roboconf logs` shows the output"),
+	"logging":             left("`roboconf logs` shows the output"),
+	"mac_address":         left(noOption),
+	"mem_limit":           option("memory"),
+	"mem_reservation":     option("memory-reservation"),
+	"mem_swappiness":      option("memory-swappiness"),
+	"memswap_limit":       option("memory-swap"),
+	"models":              left("models are not services; write their addresses into the environment"),
+	"net":                 left("each service has its own address on the network of the application"),
+	"network_mode":        left("each service has its own address on the network of the application").but("bridge", "default"),
+	"networks":            all("`aliases`; there is one network, and anything else is a finding"),
+	"oom_kill_disable":    option("oom-kill-disable"),
+	"oom_score_adj":       option("oom-score-adj"),
+	"pid":                 ofHost("pid-mode"),
+	"pids_limit":          option("pids-limit"),
+	"platform":            own("`platform`"),
+	"ports":               all("`ports`; the first is exported as `port`"),
+	"post_start":          left("hooks are not run; put the commands into `command`, or into a job"),
+	"pre_start":           left("hooks are not run; put the commands into `command`, or into a job"),
+	"pre_stop":            left("hooks are not run; put the commands into `command`, or into a job"),
+	"privileged":          option("privileged").asked(),
+	"profiles":            own("no instance unless `COMPOSE_PROFILES` names one, or another service needs it"),
+	"provider":            left("the file does not say what the provider creates; write recipes for it"),
+	"pull_policy":         left("an image of the engine is used without asking a registry").but("missing", "if_not_present", "never", "build"),
+	"pull_refresh_after":  left("an image of the engine is used without asking a registry"),
+	"read_only":           option("readonly-rootfs"),
+	"restart":             own("`restart`; `unless-stopped` is `always`"),
+	"runtime":             option("runtime"),
+	"scale":               own("as `deploy.replicas`"),
+	"secrets":             all("`file.PATH`, with `file-owner.PATH` and `file-mode.PATH`"),
+	"security_opt":        option("security-opt"),
+	"shm_size":            option("shm-size"),
+	"stdin_open":          own("`stdin`"),
+	"stop_grace_period":   own("`timeout.stop`"),
+	"stop_signal":         own("`stop-signal`"),
+	"storage_opt":         option("storage-opt"),
+	"sysctls":             option("sysctls"),
+	"tmpfs":               option("tmpfs"),
+	"tty":                 own("`tty`"),
+	"ulimits":             option("ulimits"),
+	"umask":               left(noOption),
+	"use_api_socket":      left("mount the socket of the engine in `volumes`"),
+	"user":                own("`user`"),
+	"userns_mode":         left(rootOfAgent),
+	"uts":                 ofHost("uts-mode"),
+	"volume_driver":       left(noOption),
+	"volumes":             all("`volumes`; `option.tmpfs` for that type"),
+	"volumes_from":        own("the named volumes and mounts of the other service"),
+	"working_dir":         own("`workdir`"),
+
+	"build.additional_contexts":          own("`build.context.NAME`"),
+	"build.args":                         own("`build.arg.NAME`; `build.pass` without a value"),
+	"build.cache_from":                   left("the build has no such option"),
+	"build.cache_to":                     left("the build has no such option"),
+	"build.context":                      own("`build`"),
+	"build.dockerfile":                   own("`build.dockerfile`"),
+	"build.dockerfile_inline":            own("a `Dockerfile` beside the recipe"),
+	"build.entitlements":                 left("the build has no such option"),
+	"build.extra_hosts":                  left("the build has no such option"),
+	"build.isolation":                    left("the build has no such option"),
+	"build.labels":                       left("the build has no such option"),
+	"build.network":                      own("`build.network`"),
+	"build.no_cache":                     left("the build has no such option"),
+	"build.no_cache_filter":              left("the build has no such option"),
+	"build.platforms":                    left("the image is built for `platform`, or else for the engine"),
+	"build.privileged":                   left("the build has no such option"),
+	"build.provenance":                   left("the build has no such option"),
+	"build.pull":                         left("the build has no such option"),
+	"build.sbom":                         left("the build has no such option"),
+	"build.secrets":                      all("`build.secret.ID`"),
+	"build.shm_size":                     left("the build has no such option"),
+	"build.ssh":                          left("the build has no such option"),
+	"build.tags":                         left("the build has no such option"),
+	"build.target":                       own("`build.target`"),
+	"build.ulimits":                      left("the build has no such option"),
+	"depends_on.condition":               own("`service_completed_successfully` gives the other service `job = true`"),
+	"depends_on.required":                own("`false`: the import is optional"),
+	"depends_on.restart":                 left("a service keeps running when another one restarts"),
+	"deploy.endpoint_mode":               left(noNodes).but("vip", "dnsrr"),
+	"deploy.labels":                      idle("only Swarm reads them"),
+	"deploy.mode":                        own("`global` becomes one machine"),
+	"deploy.placement":                   left(noNodes),
+	"deploy.replicas":                    own("`count` of the instance; with 0 there is none"),
+	"deploy.restart_policy":              own("as `restart`"),
+	"deploy.restart_policy.condition":    own("as `restart`"),
+	"deploy.restart_policy.delay":        own("`restart.delay`"),
+	"deploy.restart_policy.max_attempts": own("as `restart`"),
+	"deploy.restart_policy.window":       idle("Compose ignores it, too"),
+	"deploy.rollback_config":             left("`application.rollout` says how a change is applied"),
+	"deploy.update_config":               left("`application.rollout` says how a change is applied"),
+
+	"deploy.resources.limits.cpus":                    option("nano-cpus"),
+	"deploy.resources.limits.devices":                 left(noOption),
+	"deploy.resources.limits.generic_resources":       left(noOption),
+	"deploy.resources.limits.memory":                  option("memory"),
+	"deploy.resources.limits.pids":                    option("pids-limit"),
+	"deploy.resources.reservations.cpus":              left(noNodes),
+	"deploy.resources.reservations.devices":           left(noOption),
+	"deploy.resources.reservations.generic_resources": left(noOption),
+	"deploy.resources.reservations.memory":            option("memory-reservation"),
+	"deploy.resources.reservations.pids":              left(noNodes),
+}
+
+// ofFile defines how the other keys of a Compose file are converted.
+var ofFile = map[string]treatment{
+	"configs":  all("converted for the services that use them"),
+	"include":  all("their services are included"),
+	"jobs":     left("write a file of commands for each job"),
+	"models":   left("models are not services; write their addresses into the environment"),
+	"name":     own("the name of the application, for `init`"),
+	"networks": all("all machines of an application share one network; several are a finding"),
+	"secrets":  all("converted for the services that use them; an external one is a finding"),
+	"services": all("a component with its own machine and an instance"),
+	"version":  idle("Compose ignores it, too"),
+	"volumes":  all("shared by the components; an external one, a name or a driver is a finding"),
+	"x-...":    idle("only referenced by other keys"),
+}

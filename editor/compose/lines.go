@@ -1,0 +1,175 @@
+package compose
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/tree"
+	"go.yaml.in/yaml/v4"
+)
+
+// Position is a line of a file of the project.
+type Position struct {
+	File string
+	Line int // from 1; 0 for the whole file
+}
+
+// String returns FILE:LINE.
+func (p Position) String() string {
+	if p.Line == 0 {
+		return p.File
+	}
+	return fmt.Sprintf("%s:%d", p.File, p.Line)
+}
+
+// lines finds the keys of Compose files, because the library keeps no positions.
+type lines struct {
+	base  string     // the folder to which names are relative
+	files []yamlFile // the one whose keys win comes last
+}
+
+type yamlFile struct {
+	name     string
+	root     *yaml.Node // nil if it is not YAML
+	included bool
+}
+
+// shown returns the name of a file for a note.
+func (l *lines) shown(name string) string {
+	abs, err := filepath.Abs(name)
+	if name == "-" || err != nil {
+		return "the standard input"
+	}
+	return relative(l.base, abs)
+}
+
+func (l *lines) add(name, text string, included bool) {
+	f := yamlFile{name: l.shown(name), included: included}
+	if slices.ContainsFunc(l.files, func(other yamlFile) bool { return other.name == f.name }) {
+		return
+	}
+	var document yaml.Node
+	if yaml.Unmarshal([]byte(text), &document) == nil && len(document.Content) > 0 {
+		f.root = document.Content[0]
+	}
+	if included {
+		l.files = slices.Insert(l.files, 0, f)
+	} else {
+		l.files = append(l.files, f)
+	}
+}
+
+// find returns the line of a key of a service, or of the file if service is "". If the key is not written, it returns
+// the nearest one above it.
+func (l *lines) find(service, key string) Position { return l.findItem(service, key, "") }
+
+// findItem is find for the first item of a key that contains a text.
+func (l *lines) findItem(service, key, text string) (at Position) {
+	keys := strings.SplitN(key, ".", 2)
+	if service != "" {
+		keys = append([]string{"services", service}, strings.Split(key, ".")...)
+	}
+	best := 0
+	for _, f := range l.files {
+		if at.File == "" && !f.included {
+			at.File = f.name
+		}
+		line, depth, node := descend(f.root, keys)
+		if depth == len(keys) && text != "" {
+			if item := firstScalar(node, func(value string) bool { return strings.Contains(value, text) }); item > 0 {
+				line, depth = item, depth+1
+			}
+		}
+		if depth > 0 && depth >= best {
+			at, best = Position{f.name, line}, depth
+		}
+	}
+	return at
+}
+
+// descend follows keys as far as they exist. It returns the line of the last one, their number, and its value.
+func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node) {
+	for _, name := range keys {
+		key, value := child(node, name, 0)
+		if key == nil {
+			break
+		}
+		line, depth, node = key.Line, depth+1, value
+	}
+	return line, depth, node
+}
+
+// mostMerges limits how deep merge keys are followed, because they can form a cycle.
+const mostMerges = 4
+
+// child returns a key of a mapping with its value, also from the mappings that it merges; nil if there is none.
+func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
+	if node != nil && node.Alias != nil {
+		node = node.Alias
+	}
+	if node == nil || node.Kind != yaml.MappingNode || merges > mostMerges {
+		return nil, nil
+	}
+	var merged []*yaml.Node
+	for pair := range slices.Chunk(node.Content, 2) {
+		switch {
+		case pair[0].Value == name:
+			return pair[0], pair[1]
+		case pair[0].Value == "<<" && pair[1].Kind == yaml.SequenceNode:
+			merged = pair[1].Content
+		case pair[0].Value == "<<":
+			merged = pair[1:]
+		}
+	}
+	for _, other := range merged {
+		if key, value := child(other, name, merges+1); key != nil {
+			return key, value
+		}
+	}
+	return nil, nil
+}
+
+// firstScalar returns the line of the first matching scalar at or below a node; 0 if there is none.
+func firstScalar(node *yaml.Node, matches func(string) bool) (line int) {
+	if node != nil && node.Alias != nil {
+		node = node.Alias
+	}
+	scalars(node, "", func(_ tree.Path, scalar *yaml.Node) {
+		if line == 0 && matches(scalar.Value) {
+			line = scalar.Line
+		}
+	})
+	return line
+}
+
+// scalars visits the values at or below a node. It follows no alias.
+func scalars(node *yaml.Node, at tree.Path, visit func(tree.Path, *yaml.Node)) {
+	switch {
+	case node == nil:
+	case node.Kind == yaml.ScalarNode:
+		visit(at, node)
+	case node.Kind == yaml.SequenceNode:
+		for _, item := range node.Content {
+			scalars(item, at.Next(tree.PathMatchList), visit)
+		}
+	case node.Kind == yaml.MappingNode:
+		for pair := range slices.Chunk(node.Content, 2) {
+			scalars(pair[1], at.Next(pair[0].Value), visit)
+		}
+	}
+}
+
+// variable returns the first line that uses a variable.
+func (l *lines) variable(name string) Position {
+	for _, f := range slices.Backward(l.files) {
+		line := firstScalar(f.root, func(value string) bool {
+			return strings.Contains(value, "${"+name) || strings.Contains(value, "$"+name)
+		})
+		if line > 0 {
+			return Position{f.name, line}
+		}
+	}
+	return l.find("", "include")
+}

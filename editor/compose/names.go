@@ -1,0 +1,92 @@
+package compose
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/syntax"
+)
+
+// machineComponent is the component that all machines extend. It has the only target.
+const machineComponent = "Container"
+
+var notInNames = regexp.MustCompile(`[^A-Za-z0-9]+`)
+
+// componentName returns the name of the component for a service: web-app becomes WebApp.
+func componentName(service string) string {
+	var b strings.Builder
+	for _, part := range notInNames.Split(service, -1) {
+		if part != "" {
+			b.WriteString(strings.ToUpper(part[:1]) + part[1:])
+		}
+	}
+	name := b.String()
+	if name == "" || name[0] >= '0' && name[0] <= '9' {
+		name = "S" + name
+	}
+	return name
+}
+
+// nameServices sets unique names for the component, the machine and the instance of each service.
+func (c *conversion) nameServices() {
+	taken := map[string]bool{strings.ToLower(machineComponent): true}
+	unique := func(name string) string {
+		free := model.FreeName(name, func(name string) bool { return taken[strings.ToLower(name)] })
+		taken[strings.ToLower(free)] = true
+		return free
+	}
+	for _, name := range sortedKeys(c.project.Services) {
+		component := componentName(name)
+		if syntax.IsKeyword(component) {
+			component += "Service"
+		}
+		component = unique(component)
+		c.services = append(c.services, &service{
+			ServiceConfig: c.project.Services[name], component: component, machine: unique(component + "Machine"),
+			keys: map[string]string{},
+		})
+	}
+	c.nameInstances()
+}
+
+// nameInstances gives each instance a name of its own. Services whose name is valid keep it, and come first.
+func (c *conversion) nameInstances() {
+	taken := map[string]bool{}
+	for _, valid := range []bool{true, false} {
+		for _, s := range c.services {
+			wish := instanceName(s.Name)
+			if (wish == s.Name && s.GetScale() <= 1) != valid {
+				continue
+			}
+			for slices.ContainsFunc(copyNames(wish, s.GetScale()), func(name string) bool { return taken[name] }) {
+				wish += "_"
+			}
+			for _, name := range copyNames(wish, s.GetScale()) {
+				taken[name] = true
+			}
+			s.instance = wish
+		}
+	}
+}
+
+// copyNames returns the names of the instances that a name with a count stands for.
+func copyNames(name string, count int) []string {
+	names := []string{name}
+	for n := 1; count > 1 && n <= min(count, 1000); n++ {
+		names = append(names, fmt.Sprintf("%s%0*d", name, len(strconv.Itoa(count)), n))
+	}
+	return names
+}
+
+// instanceName returns the name of a service as a valid name of an instance, which starts with a letter.
+func instanceName(service string) string {
+	name := strings.ReplaceAll(service, ".", "-")
+	if c := name[0]; c != '_' && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') {
+		name = "s" + name
+	}
+	return name
+}

@@ -1,0 +1,264 @@
+package compose
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/load"
+)
+
+// convert sets the keys of the recipe of a service, and adds notes about them.
+func (c *conversion) convert(s *service) {
+	c.note(s.Name, Kept, "service", "component %s on %s", s.component, s.machine)
+	c.convertImage(s)
+	s.set(image.KeyEntrypoint, command(s.Entrypoint))
+	s.set(image.KeyCommand, command(s.Command))
+	s.set(image.KeyWorkdir, s.WorkingDir)
+	s.set(load.KeyUser, s.User)
+	s.setFlag(image.KeyTTY, s.Tty)
+	s.setFlag(image.KeyStdin, s.StdinOpen)
+	c.convertEnvironment(s)
+	c.convertPorts(s)
+	c.convertVolumes(s)
+	c.convertFiles(s)
+	s.set(image.KeyVolumes, list(s.volumes))
+	s.set(image.KeyHostname, s.Hostname)
+	s.set(image.KeyAliases, list(c.aliases(s)))
+	c.convertHealth(s)
+	c.convertLifecycle(s)
+	for _, name := range sortedKeys(s.Labels) {
+		s.put(image.KeyLabel+name, strings.TrimPrefix(s.Labels[name], passMark))
+	}
+	c.tellFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
+}
+
+func (s *service) setFlag(key string, on bool) {
+	if on {
+		s.put(key, "true")
+	}
+}
+
+// assign sets a key for each variable with a value, and lists the others in the key pass.
+func (s *service) assign(prefix, pass string, variables types.MappingWithEquals) {
+	var passed []string
+	for _, name := range sortedKeys(variables) {
+		switch value := variables[name]; {
+		case name == "":
+		case value == nil || *value == passMark:
+			passed = append(passed, name)
+		default:
+			s.put(prefix+name, *value)
+		}
+	}
+	s.set(pass, list(passed))
+}
+
+// array returns a JSON array of strings.
+func array(items []string) string {
+	quoted := make([]string, len(items))
+	for i, item := range items {
+		var b strings.Builder
+		e := json.NewEncoder(&b)
+		e.SetEscapeHTML(false)
+		_ = e.Encode(item) // strings can be encoded
+		quoted[i] = strings.TrimSpace(b.String())
+	}
+	return "[" + strings.Join(quoted, ", ") + "]"
+}
+
+// list returns the value that image.Items splits into items.
+func list(items []string) string {
+	if plain := strings.Join(items, ", "); slices.Equal(image.Items(plain), items) {
+		return plain
+	}
+	return array(items)
+}
+
+// command returns the value of a command or an entry point; "" keeps that of the image.
+func command(words types.ShellCommand) string {
+	switch {
+	case words == nil:
+		return ""
+	case len(words) == 2 && words[0] == lineMark:
+		return cmp.Or(strings.TrimSpace(words[1]), array(nil))
+	}
+	return array(words)
+}
+
+func (c *conversion) convertEnvironment(s *service) {
+	var files []string
+	for _, f := range s.EnvFiles {
+		name, onDisk := c.pathOf(f.Path)
+		if name = undotted(name); f.Format == "raw" {
+			name = image.Raw + name
+		}
+		if !f.Required {
+			name = image.Optional + name
+		} else if onDisk != "" && !isFile(onDisk) {
+			c.note(s.Name, ToDo, "env_file", "%s is missing; %s", c.lines.shown(onDisk), c.copyAdvice(onDisk))
+		}
+		files = append(files, name)
+	}
+	s.set(image.KeyEnvFiles, list(files))
+	s.assign(image.KeyEnv, image.KeyEnvPass, s.Environment)
+}
+
+// idleCommand matches the commands that only keep a container alive.
+var idleCommand = regexp.MustCompile(`^(?:(?:/\S*/)?(?:ba|a)?sh -c )?(?:exec )?(?:/\S*/)?` +
+	`(?:sleep (?:infinity|inf|[0-9]+[smhd]?)|tail -[fF] /dev/null)$`)
+
+// convertPorts sets the published ports, and finds the first port of the container.
+func (c *conversion) convertPorts(s *service) {
+	for _, p := range s.Ports {
+		item, isShort := p.Extensions[shortSyntax].(string)
+		if !isShort {
+			item = shortPort(p)
+		}
+		s.port = cmp.Or(s.port, int(p.Target))
+		parts := splitOutside(item)
+		if n := len(parts); s.copies > 1 && p.Published != "" && !strings.Contains(p.Published, "-") && n > 1 {
+			c.noteAt(c.lines.findItem(s.Name, "ports", item), s.Name, Changed, "ports",
+				"%d copies cannot share the port %s of the host, so each gets a free one", s.copies, parts[n-2])
+			parts[n-2] = ""
+			item = strings.TrimPrefix(strings.Join(parts, ":"), ":")
+		}
+		if _, err := image.ParsePorts(item); err != nil && !hasVariable(item) {
+			c.note(s.Name, Left, "ports", "%s is left out: it is no port, or a range of too many", item)
+			continue
+		}
+		s.published = append(s.published, item)
+	}
+	s.set(image.KeyPorts, list(s.published))
+	for _, exposed := range s.Expose {
+		s.port = cmp.Or(s.port, portNumber(exposed))
+	}
+	words := slices.DeleteFunc(slices.Concat(s.Entrypoint, s.Command), func(word string) bool { return word == lineMark })
+	line := strings.Join(strings.Fields(strings.NewReplacer(`"`, "", "'", "").Replace(strings.Join(words, " "))), " ")
+	if len(s.Ports)+len(s.Expose) > 0 && idleCommand.MatchString(line) && s.HealthCheck == nil {
+		s.set(load.KeyReady, "none")
+	}
+}
+
+// portNumber returns the first port of PORT[-LAST][/PROTOCOL]; 0 if there is none.
+func portNumber(text string) int {
+	text, _, _ = strings.Cut(text, "/")
+	text, _, _ = strings.Cut(text, "-")
+	n, err := strconv.ParseUint(text, 10, 16)
+	if err != nil {
+		return 0
+	}
+	return int(n)
+}
+
+// shortPort returns the short syntax of a port.
+func shortPort(p types.ServicePortConfig) string {
+	item := strconv.Itoa(int(p.Target))
+	if p.Published != "" || p.HostIP != "" {
+		item = p.Published + ":" + item
+	}
+	if ip := strings.Trim(p.HostIP, "[]"); strings.Contains(ip, ":") {
+		item = "[" + ip + "]:" + item
+	} else if ip != "" {
+		item = ip + ":" + item
+	}
+	if p.Protocol != "" && p.Protocol != "tcp" {
+		item += "/" + p.Protocol
+	}
+	return item
+}
+
+func (c *conversion) convertHealth(s *service) {
+	h := s.HealthCheck
+	switch {
+	case h == nil:
+		return
+	case h.Disable || len(h.Test) > 0 && h.Test[0] == "NONE":
+		s.set(image.KeyHealth, image.NoHealth)
+		return
+	case len(h.Test) > 1 && h.Test[0] == "CMD":
+		s.set(image.KeyHealth, array(h.Test[1:]))
+	case len(h.Test) > 1:
+		line := strings.TrimSpace(strings.Join(h.Test[1:], " "))
+		if line == image.NoHealth || strings.HasPrefix(line, `["`) || len(h.Test) > 2 {
+			line = array(append([]string{"/bin/sh", "-c"}, h.Test[1:]...))
+		}
+		s.set(image.KeyHealth, line)
+	}
+	if h.StartInterval != nil && h.StartPeriod == nil {
+		c.refuse(s, "healthcheck.start_interval", "healthcheck.start_interval requires healthcheck.start_period to be set")
+	}
+	s.set(image.KeyHealthInterval, duration(h.Interval))
+	s.set(image.KeyHealthTimeout, duration(h.Timeout))
+	if h.Retries != nil && *h.Retries > 0 {
+		s.set(image.KeyHealthRetries, fmt.Sprint(*h.Retries))
+	}
+	s.set(image.KeyHealthStartPeriod, duration(h.StartPeriod))
+	s.set(image.KeyHealthStartInterval, duration(h.StartInterval))
+}
+
+// duration returns the value of a duration; "" if it is missing or 0, which means the default.
+func duration(d *types.Duration) string {
+	switch {
+	case d == nil || *d <= 0:
+		return ""
+	case time.Duration(*d)%time.Second == 0:
+		return fmt.Sprintf("%ds", time.Duration(*d)/time.Second)
+	}
+	return fmt.Sprintf("%dms", max(time.Duration(*d).Milliseconds(), 1))
+}
+
+// convertLifecycle sets when the program starts, starts again and stops.
+func (c *conversion) convertLifecycle(s *service) {
+	var after []string
+	for _, d := range s.imports {
+		if d.plain {
+			after = append(after, d.on.component)
+		}
+	}
+	s.set(image.KeyStartAfter, list(after))
+	s.setFlag(load.KeyJob, s.job)
+	restart, delay := s.Restart, ""
+	if s.Deploy != nil && s.Deploy.RestartPolicy != nil { // it wins in Compose too
+		p := s.Deploy.RestartPolicy
+		restart, delay = cmp.Or(p.Condition, "any"), duration(p.Delay)
+		if restart == load.RestartOnFailure && p.MaxAttempts != nil {
+			restart += fmt.Sprint(":", *p.MaxAttempts)
+		}
+	}
+	switch kind, limit, _ := strings.Cut(restart, ":"); kind {
+	case "", "no", "none", "false":
+		restart = load.RestartNo
+	case "always", "unless-stopped", "any":
+		restart = image.RestartAlways
+	case load.RestartOnFailure:
+		if n, err := strconv.Atoi(limit); err != nil || n <= 0 || n > mostRetries {
+			restart = kind
+		}
+	default:
+		c.refuse(s, "restart", "restart must be no, always, unless-stopped or on-failure, not "+restart)
+		restart = load.RestartNo
+	}
+	if !s.job {
+		s.set(image.KeyRestart, restart)
+		s.set(load.KeyRestartDelay, delay)
+	} else if restart != load.RestartNo {
+		c.note(s.Name, Changed, "restart", "other services wait for its end, so it is a job, which runs once")
+	}
+	s.set(image.KeyStopSignal, s.StopSignal)
+	if d := s.StopGracePeriod; d != nil {
+		s.set(load.KeyTimeout+"stop", cmp.Or(duration(d), "1ms"))
+	}
+}
+
+// mostRetries is the highest limit that the key restart accepts.
+const mostRetries = 1000

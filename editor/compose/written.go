@@ -1,0 +1,212 @@
+package compose
+
+import (
+	"maps"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/format"
+	"github.com/compose-spec/compose-go/v2/interpolation"
+	"github.com/compose-spec/compose-go/v2/tree"
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+// The library replaces variables before it merges and validates files. It calls the cast of a key right after the
+// substitution of its value (compose-go, interpolation.go), so the casts of this file can give back what was written.
+
+// The keys of a service that keep their variables, by the form of their values.
+var (
+	writtenTexts = strings.Fields(`image user working_dir hostname container_name stop_signal platform runtime
+		environment.* labels.* command.[] entrypoint.[] healthcheck.test healthcheck.test.[] networks.*.aliases.[]
+		build.dockerfile build.target build.network build.args.* ports.[].published volumes.[].target
+		cap_add.[] group_add.[] security_opt.[] tmpfs tmpfs.[] dns dns.[] dns_search dns_search.[] dns_opt.[]`)
+	writtenAssignments = strings.Fields("environment.[] labels.[] build.args.[]")
+	writtenLines       = strings.Fields("command entrypoint")
+	writtenPaths       = strings.Fields("build build.context build.additional_contexts.* env_file env_file.[] env_file.[].path")
+	writtenOthers      = strings.Fields("ports.[] volumes.[] volumes.[].source")
+)
+
+// keepsVariables reports whether the variables of a key of a service stay as written.
+func keepsVariables(key tree.Path) bool {
+	keys := slices.Concat(writtenTexts, writtenAssignments, writtenLines, writtenPaths, writtenOthers)
+	return slices.ContainsFunc(keys, func(pattern string) bool { return key.Matches(tree.Path(pattern)) })
+}
+
+const (
+	// lineMark is the first word of a command that was written as one string, which is the second word.
+	lineMark = "\x00line"
+	// passMark is the value of a variable that was listed without one.
+	passMark = "\x00pass"
+	// pathMark begins the last element of a path, before its index in reader.paths.
+	pathMark = "\x00path"
+	// shortSyntax is the extension of a port with its text, and of a volume with the text after its source.
+	shortSyntax = "x-short-syntax"
+)
+
+// casts returns those of the library, and those that keep values as written.
+func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]interpolation.Cast {
+	casts := maps.Clone(library)
+	add := func(keys []string, cast func(value string) any) {
+		for _, key := range keys {
+			casts[tree.Path(key)] = func(value string) (any, error) { return cast(value), nil }
+		}
+	}
+	ofServices := func(keys ...string) (paths []string) {
+		for _, key := range keys {
+			paths = append(paths, "services.*."+key)
+		}
+		return paths
+	}
+	add(append(ofServices(writtenTexts...), "configs.*.content"), func(string) any { return r.last })
+	add(ofServices(writtenAssignments...), r.keepAssignment)
+	add(ofServices(writtenLines...), func(string) any { return []any{lineMark, r.last} })
+	add(append(ofServices(writtenPaths...), "secrets.*.file", "configs.*.file"), func(value string) any {
+		return r.keepPath(r.last, value)
+	})
+	add(ofServices("volumes.[].source"), func(value string) any { return r.keepSource(r.last, value) })
+	casts["services.*.ports.[]"], casts["services.*.volumes.[]"] = r.keepPort, r.keepVolume
+	return casts
+}
+
+// keepAssignment keeps the value of NAME=VALUE. The name is part of the structure.
+func (r *reader) keepAssignment(resolved string) any {
+	name, _, assigned := strings.Cut(resolved, "=")
+	_, value, written := strings.Cut(r.last, "=")
+	switch {
+	case !assigned:
+		return name + "=" + passMark
+	case !written:
+		return literal(resolved)
+	}
+	return name + "=" + value
+}
+
+// keepPort returns the long syntax of the first port of an item, which carries the whole item.
+func (r *reader) keepPort(resolved string) (any, error) {
+	ports, err := types.ParsePortConfig(resolved)
+	if err != nil || len(ports) == 0 {
+		if !hasVariable(r.last) {
+			return resolved, nil // the library reports it
+		}
+		ports = []types.ServicePortConfig{{Published: r.last, Protocol: "tcp"}}
+	}
+	p := ports[0]
+	long := map[string]any{"target": int(p.Target), "protocol": p.Protocol, shortSyntax: r.last}
+	if p.Published != "" {
+		long["published"] = p.Published
+	}
+	if p.HostIP != "" {
+		long["host_ip"] = p.HostIP
+	}
+	return long, nil
+}
+
+// keepVolume returns the long syntax of a volume, which carries the text after its source.
+func (r *reader) keepVolume(resolved string) (any, error) {
+	parts := splitOutside(r.last)
+	if !strings.Contains(r.last, "$") {
+		v, err := format.ParseVolume(resolved)
+		if err != nil || v.Source == "" {
+			return resolved, nil // the library reports it, or it is anonymous
+		}
+		parts = append([]string{v.Source}, strings.Split(strings.TrimPrefix(resolved, v.Source+":"), ":")...)
+	}
+	if len(parts) == 1 {
+		return map[string]any{"type": types.VolumeTypeVolume, "target": r.last}, nil
+	}
+	source, err := r.substitute(parts[0], func(string) (string, bool) { return "", false })
+	if before, _, found := strings.Cut(resolved, ":"); found && source == "" {
+		source = before
+	}
+	long := map[string]any{
+		"type": types.VolumeTypeVolume, "source": r.keepSource(parts[0], source), "target": parts[1],
+		shortSyntax: strings.Join(parts[1:], ":"),
+	}
+	if isHostPath(parts[0], source) {
+		long["type"] = types.VolumeTypeBind
+	}
+	return long, err
+}
+
+var (
+	// currentFolder matches the variable that Compose gets from the shell in the folder of the file.
+	currentFolder = regexp.MustCompile(`^\$(PWD|\{PWD(:?[-?][^{}]*)?\})(/|$)`)
+	driveLetter   = regexp.MustCompile(`^[A-Za-z]:[\\/]`)
+)
+
+// isHostPath reports whether the source of a volume is a path. A variable without a value counts as one.
+func isHostPath(written, resolved string) bool {
+	return resolved == "" || strings.ContainsAny(resolved[:1], "/.~") || driveLetter.MatchString(resolved) ||
+		currentFolder.MatchString(written)
+}
+
+// keepSource keeps the source of a volume if it is a path. A name must be resolved, because the file declares it.
+func (r *reader) keepSource(written, resolved string) string {
+	if isHostPath(written, resolved) {
+		return r.keepPath(written, resolved)
+	}
+	return resolved
+}
+
+// writtenPath is a path with variables, or one that does not start at the folder of its file.
+type writtenPath struct{ written, resolved string }
+
+// keepPath returns a relative path that stands for a written one. The library puts the folder of its file before it.
+func (r *reader) keepPath(written, resolved string) string {
+	if currentFolder.MatchString(written) {
+		written = currentFolder.ReplaceAllString(written, "./")
+		resolved, _ = r.substitute(written, func(string) (string, bool) { return "", false }) // it was valid before
+	}
+	if !strings.Contains(written, "$") && !strings.HasPrefix(written, "~") && !path.IsAbs(written) {
+		return resolved
+	}
+	r.paths = append(r.paths, writtenPath{written, resolved})
+	return "./" + pathMark + strconv.Itoa(len(r.paths)-1)
+}
+
+// isRemote reports whether the context of a build is no folder.
+func isRemote(context string) bool {
+	return strings.Contains(context, "://") || strings.HasPrefix(context, "git@") ||
+		strings.HasPrefix(context, "github.com/") || strings.HasPrefix(context, types.ServicePrefix)
+}
+
+// pathOf returns a path of the loaded project as the recipe has it, and where it is now; "" if that is unknown.
+func (r *reader) pathOf(loaded string) (written, onDisk string) {
+	if isRemote(loaded) || driveLetter.MatchString(loaded) && !filepath.IsAbs(loaded) {
+		return loaded, ""
+	}
+	if !filepath.IsAbs(loaded) {
+		loaded = filepath.Join(r.dir, loaded)
+	}
+	folder, index, kept := strings.Cut(loaded, pathMark)
+	n, err := strconv.Atoi(index)
+	if !kept || err != nil || n < 0 || n >= len(r.paths) {
+		return dotted(literal(relative(r.source.Root, loaded))), loaded
+	}
+	p := r.paths[n]
+	switch {
+	case p.resolved == "" || strings.HasPrefix(p.resolved, "~") || isRemote(p.resolved):
+		return p.written, ""
+	case !path.IsAbs(p.resolved):
+	case !hasVariable(p.written) && filepath.IsLocal(relative(r.source.Root, p.resolved)):
+		return dotted(literal(relative(r.source.Root, p.resolved))), p.resolved
+	default:
+		return p.written, p.resolved
+	}
+	if written = p.written; relative(r.source.Root, folder) != "." {
+		written = dotted(literal(relative(r.source.Root, folder))) + "/" + strings.TrimPrefix(written, "./")
+	}
+	return written, filepath.Join(folder, p.resolved)
+}
+
+// dotted makes a relative path begin with ./ or ../, which tells it from the name of a volume.
+func dotted(name string) string {
+	if first, _, _ := strings.Cut(name, "/"); first == "." || first == ".." || first == "" {
+		return name
+	}
+	return "./" + name
+}

@@ -1,0 +1,121 @@
+package scaffold
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/text"
+)
+
+// Summary returns the lines that describe a conversion: its services, their mounts, and the findings.
+func Summary(app *compose.Application) []string {
+	var b strings.Builder
+	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	for _, s := range app.Services {
+		from, details := s.Image, s.Ports
+		if s.Build != "" {
+			from = "build " + s.Build
+		}
+		switch {
+		case s.Copies == 0:
+			details = []string{"no instance"}
+		case s.Job:
+			details = append([]string{"job"}, details...)
+		case s.Copies > 1:
+			details = append([]string{fmt.Sprint(s.Copies, " copies")}, details...)
+		}
+		fmt.Fprintf(w, "  %s\t%s\t%s\n", s.Name, from, strings.Join(details, ", "))
+	}
+	_ = w.Flush() // a builder does not fail
+	lines := []string{fmt.Sprintf("%s, from %s:", app.Name, strings.Join(app.Sources, " and "))}
+	for line := range strings.Lines(b.String()) {
+		lines = append(lines, strings.TrimRight(line, " \n"))
+	}
+	var mounts []string
+	for _, s := range app.Services {
+		if len(s.Mounts) > 0 && s.Copies > 0 {
+			mounts = append(mounts, "  "+s.Name+": "+strings.Join(s.Mounts, ", "))
+		}
+	}
+	if mounts != nil {
+		lines = append(append(lines, "mounts:"), mounts...)
+	}
+	return append(lines, Findings(app)...)
+}
+
+// namedServices is how many services one finding names.
+const namedServices = 4
+
+// Findings returns a line for each thing that was changed or left out. One that several services share is at the line of
+// the first. What the user must do comes last, next to the prompt.
+func Findings(app *compose.Application) (lines []string) {
+	type finding struct {
+		compose.Note
+		services []string
+	}
+	var all []finding
+	for _, n := range app.Notes {
+		at := slices.IndexFunc(all, func(f finding) bool { return f.Key == n.Key && f.Text == n.Text })
+		if n.Fate == compose.Kept || n.Fate == compose.Idle {
+			continue
+		}
+		if at < 0 {
+			at, all = len(all), append(all, finding{Note: n})
+		}
+		if n.Service != "" && !slices.Contains(all[at].services, n.Service) {
+			all[at].services = append(all[at].services, n.Service)
+		}
+	}
+	var urgent []string
+	for _, f := range all {
+		if more := len(f.services) - namedServices; more > 0 {
+			f.services = append(f.services[:namedServices], fmt.Sprintf("%d more", more))
+		}
+		parts := []string{f.At.String(), strings.Join(f.services, ", "), f.Key, f.Text}
+		line := strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ": ")
+		if f.Fate == compose.ToDo {
+			urgent = append(urgent, line)
+		} else {
+			lines = append(lines, line)
+		}
+	}
+	return append(lines, urgent...)
+}
+
+func readme(app *compose.Application) string {
+	return fmt.Sprintf("# %s\n\nEach service is a component on its own machine. Its settings are in "+
+		"`graph/COMPONENT/recipe.properties`.\n\n    roboconf check .\n    roboconf sim .\n    roboconf up .\n\n"+
+		"## The conversion\n\n    %s\n", app.Name, strings.Join(Summary(app), "\n    "))
+}
+
+// Report returns the summary of the conversion, and for an existing model the difference.
+func (p *Plan) Report() []string {
+	lines := Summary(p.App)
+	for _, c := range p.Changes {
+		name := filepath.Join(p.Model, filepath.FromSlash(c.Name))
+		unified := strings.ReplaceAll(text.Unified(c.Before, c.After), "\r", "")
+		lines = append(lines, "--- "+name, "+++ "+name)
+		lines = append(lines, strings.Split(strings.TrimSuffix(unified, "\n"), "\n")...)
+	}
+	return append(lines, p.Conflicts...)
+}
+
+// Outcome says in one line what Apply did, or would do.
+func (p *Plan) Outcome(applied bool) string {
+	model := p.Model + string(filepath.Separator)
+	switch {
+	case p.New && applied:
+		return "created " + model
+	case p.New:
+		return "would create " + model
+	case len(p.Changes) == 0:
+		return "nothing to change in " + model
+	case applied:
+		return "updated " + model
+	}
+	return "would update " + model
+}
