@@ -109,7 +109,7 @@ var modelRules = []question{
 	orphanFacets, unreachableComponents, unreachable, unusedFacets, neverInstantiated,
 	similarSiblings, prefixIsLocal,
 	instanceNames, instanceParents, instanceValues, sharedPorts, unsatisfied, keptData, explosion,
-	unresolvedValues, consumers,
+	unresolvedValues, consumers, twoImages,
 	commandFiles, ruleParameters, ruleComponents, ruleQuantities, scaleRules, unbounded, allOnChange,
 	opposites, closeThresholds, probeComponents, profileNames, deployable,
 }

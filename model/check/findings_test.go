@@ -214,10 +214,10 @@ func TestCopies(t *testing.T) {
 		{name: "a count without data", graph: graph, instances: lines("instance of vm {", "\tname: vm;", "\tcount: 3;", "}")},
 	})
 	code(t, diag.XPublishedPort, []finding{
-		{name: "a range", graph: graph, instances: on("\t^data.docker.ports: 1-2:3;"), details: "(1-2:3)", level: diag.Warning},
+		{name: "a range", graph: graph, instances: on("\t^data.docker.ports: 1:2-3;"), details: "(1:2-3)", level: diag.Warning},
 		{
-			name: "a range under the neutral name", graph: graph, instances: on("\t^data.machine.ports: 1-2:3;"),
-			details: "(1-2:3)", level: diag.Warning,
+			name: "a range under the neutral name", graph: graph, instances: on("\t^data.machine.ports: 1:2-3;"),
+			details: "(1:2-3)", level: diag.Warning,
 		},
 		{name: "a port", graph: graph, instances: on("\tdata.docker.ports: 8080:80;")},
 	})

@@ -30,7 +30,7 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 		switch {
 		case choice.File == "" && action == "update":
 			found = append(found, r.missingUpdate(c, dir)...)
-		case heir:
+		case heir, choice.File == "" && policy.Image:
 		case choice.File == "" && (action == "start" || action == "stop" && !policy.Job) && !policy.Service():
 			p := onType(diag.XMissingScript, c.Name, c.Origin, detail(diag.KindName, action))
 			p.Fixes = r.addScript(c, dir, action)

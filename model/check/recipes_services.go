@@ -34,7 +34,7 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 	case run.Value != "" && !policy.Service():
 		reason := diag.Say("only the installer script runs services, and this one is %s", installer)
 		report(diag.XRunIgnored, run.KeySpan, run.Key, reason)
-	case !policy.Service():
+	case !policy.Service() && !policy.Image:
 		for _, key := range []string{load.KeyReady, load.KeyReload, load.KeyUser} {
 			if e, there := f.keys().Find(key); there {
 				line, _ := f.keys().At(e.KeySpan.Start)

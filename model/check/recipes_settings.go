@@ -24,5 +24,6 @@ func (r *recipes) settings(c *model.Component, dir string) (found []diag.Problem
 	for i := range found {
 		found[i].On = c.Name
 	}
-	return slices.Concat(found, r.texts(f), r.serviceKeys(c, dir, f), r.serviceVariables(c, dir, f))
+	return slices.Concat(found, r.texts(f), r.serviceKeys(c, dir, f), r.imageKeys(c, dir, f),
+		r.serviceVariables(c, dir, f))
 }

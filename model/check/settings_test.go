@@ -145,7 +145,7 @@ func TestWrongRecipeSettings(t *testing.T) {
 		"graph/db/recipe.properties:4:1 X_SETTING (on-lost; withdraw; keep)",
 		"graph/db/recipe.properties:5:1 X_SETTING (restrt; run; ready; reload; packages; user; source; sync; " +
 			"restart; restart.delay; job; on-lost; timeout.start; timeout.deploy; timeout.update; " +
-			"timeout.stop; timeout.undeploy; timeout.initialize; timeout.drain)",
+			"timeout.stop; timeout.undeploy; timeout.initialize; timeout.drain; image; build)",
 		"graph/db/recipe.properties:6:17 X_SETTING (long; 90s; 15m)",
 	})
 }

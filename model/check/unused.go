@@ -113,7 +113,8 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 		if !ok {
 			continue
 		}
-		checked := (local == "ip" || local == "port") && s.graph.Policy(c.Name).Service() // by the check of readiness
+		policy := s.graph.Policy(c.Name)
+		checked := (local == "ip" || local == "port") && (policy.Service() || policy.Image) // by the check of readiness
 		if checked || s.speaksOf(r, dir, s.graph.Installer(c), local, false) {
 			return true
 		}
@@ -190,7 +191,7 @@ func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
 		if !ok || len(r.files[dir]) == 0 || strings.EqualFold(installer, model.MachineInstaller) || strings.EqualFold(installer, "logger") {
 			continue
 		}
-		if s.graph.Policy(member.Name).Service() {
+		if policy := s.graph.Policy(member.Name); policy.Service() || policy.Image {
 			return true // its program gets the environment, and may not be a file of the recipe
 		}
 		looked = true

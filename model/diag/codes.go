@@ -385,6 +385,7 @@ const (
 	XTooLarge                  Code = "X_TOO_LARGE"
 	XTrailingBlanks            Code = "X_TRAILING_BLANKS"
 	XTrailingComma             Code = "X_TRAILING_COMMA"
+	XTwoImages                 Code = "X_TWO_IMAGES"
 	XUnboundExternalPrefix     Code = "X_UNBOUND_EXTERNAL_PREFIX"
 	XUnknownConfigFile         Code = "X_UNKNOWN_CONFIG_FILE"
 	XUnknownDescriptorKey      Code = "X_UNKNOWN_DESCRIPTOR_KEY"

@@ -12,6 +12,22 @@ var frenchPhrases = map[string]string{
 	"to get it, run roboconf add %s; in the workbench, ^K C": "pour l'obtenir, lancez roboconf add %s ; " +
 		"dans l'atelier, ^K C",
 
+	// Images.
+	"write one word, without quotes":              "écrivez un seul mot, sans guillemets",
+	"write a JSON array of strings, such as %s":   "écrivez un tableau JSON de chaînes, comme %s",
+	"write a path that begins with /":             "écrivez un chemin qui commence par /",
+	"begin with one of %s":                        "commencez par l'un de %s",
+	"write USER or USER:GROUP, by name or number": "écrivez UTILISATEUR ou UTILISATEUR:GROUPE, par nom ou par numéro",
+	"write an octal mode, such as 0440":           "écrivez un mode en octal, comme 0440",
+	"the key %s takes its place":                  "la clé %s le remplace",
+	"the key %s is missing":                       "la clé %s manque",
+	"%s is no other component with an image":      "%s n'est pas un autre composant avec une image",
+
+	"%s is not [ADDRESS:]HOST:CONTAINER[/PROTOCOL], such as 8080:80": "%s n'est pas de la forme " +
+		"[ADRESSE:]HÔTE:CONTENEUR[/PROTOCOLE], comme 8080:80",
+	"%s is not [SOURCE:]FOLDER[:ro], such as ./src:/app or data:/var/lib/db": "%s n'est pas de la forme " +
+		"[SOURCE:]DOSSIER[:ro], comme ./src:/app ou data:/var/lib/db",
+
 	// Rules and schedules.
 	"the probes of %s measure it, not those of %s": "ce sont les sondes de %s qui la mesurent, pas celles de %s",
 

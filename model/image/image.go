@@ -6,6 +6,7 @@ package image
 
 import (
 	"encoding/json"
+	"maps"
 	"strings"
 
 	"github.com/roboconf/workbench/model/properties"
@@ -137,4 +138,10 @@ func Items(value string) []string {
 // Array parses a JSON array of strings, the form that a Dockerfile has for a command without a shell.
 func Array(value string) (list []string, is bool) {
 	return list, strings.HasPrefix(value, "[") && json.Unmarshal([]byte(value), &list) == nil
+}
+
+// SameImage reports whether two components have the same image.
+func (s *Spec) SameImage(other *Spec) bool {
+	return s.Values[KeyImage] == other.Values[KeyImage] && s.Values[KeyBuild] == other.Values[KeyBuild] &&
+		s.Values[KeyPlatform] == other.Values[KeyPlatform] && maps.Equal(s.Family(KeyBuild+"."), other.Family(KeyBuild+"."))
 }

@@ -54,7 +54,7 @@ func TestInstancesOverrideTheirTargetUnderEitherName(t *testing.T) {
 
 func TestAModelOnlyDescribesItsMachines(t *testing.T) {
 	const text = "allow = 0.0.0.0/0\nconnect = join\nec2.endpoint = http://model\ndocker.image = redis\n" +
-		"machine.ports = ${env:PORT}:80, 81:${exec:date}, 1-2:3\nmachine.packages = -y, ${exec:date}, curl\n" +
+		"machine.ports = ${env:PORT}:80, 81:${exec:date}, 1:2-3\nmachine.packages = -y, ${exec:date}, curl\n" +
 		"machine.volumes = data:/srv, logs:/var/log/app, more:/more, other:/${env:HOME}\n" +
 		"machine.volume-size.data = 20\nmachine.volume-size.logs = 20\n"
 	for m := range platform.ModelMachines(oneMachine(text, properties{"allow": "10.0.0.0/8"})) {

@@ -1,0 +1,94 @@
+package check
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/near"
+)
+
+// imageKeys checks the keys of an image against each other, the installer and the graph.
+func (r *recipes) imageKeys(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
+	keys := f.keys()
+	if c.Name != dir || keys.Value(image.KeyImage) == "" && keys.Value(image.KeyBuild) == "" {
+		return nil
+	}
+	ignored := func(key string, reason diag.Phrase) {
+		if e, there := keys.Find(key); there {
+			found = append(found, diag.Problem{
+				Code: diag.XRunIgnored, Place: f.place(e.KeySpan), On: c.Name, Reason: reason,
+				Details: []diag.Detail{detail(diag.KindName, key)},
+			})
+		}
+	}
+	policy := r.graph.Policy(c.Name)
+	if !policy.Image {
+		reason := diag.Say("only the installer script runs services, and this one is %s", r.graph.Installer(c))
+		ignored(image.KeyImage, reason)
+		ignored(image.KeyBuild, reason)
+		return found
+	}
+	if policy.Run != model.RunImage && !policy.Job {
+		ignored(image.KeyEntrypoint, diag.Say("the key %s takes its place", load.KeyRun))
+		ignored(image.KeyCommand, diag.Say("the key %s takes its place", load.KeyRun))
+	}
+	if policy.Ready.Kind != model.ReadyDefault {
+		ignored(image.KeyHealth, diag.Say("the key %s takes its place", load.KeyReady))
+	}
+	for _, e := range keys.Entries {
+		if strings.HasPrefix(e.Key, image.KeyBuild+".") && keys.Value(image.KeyBuild) == "" {
+			ignored(e.Key, diag.Say("the key %s is missing", image.KeyBuild))
+		}
+	}
+	return append(found, r.namedComponents(c, f)...)
+}
+
+// namedComponents reports the names in the keys of an image that stand for no other image.
+func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []diag.Problem) {
+	var images []string
+	for _, other := range r.graph.Components() {
+		if other != c && r.graph.Policy(other.Name).Image {
+			images = append(images, other.Name)
+		}
+	}
+	for _, key := range []string{image.KeyStartAfter, image.KeyBuildAfter} {
+		e, _ := f.keys().Find(key)
+		for _, name := range image.Items(e.Value) {
+			if slices.Contains(images, name) {
+				continue
+			}
+			r.again = true // the result depends on the recipes of other components
+			p := diag.Problem{Code: diag.XSuspiciousValue, Place: f.place(e.ValueSpan), On: c.Name}
+			p.Details, p.Reason = []diag.Detail{detail(diag.KindName, key)}, diag.Say("%s is no other component with an image", name)
+			p.Related = related(p.Place, diag.Suggestion(near.Names(name, images), images))
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// twoImages reports machines with instances of different images, because a container has one.
+func twoImages(s *subject) (found []diag.Problem) {
+	if len(s.result.Images) < 2 {
+		return nil
+	}
+	first := map[string]*model.Instance{} // by the path of the machine
+	for k := range s.instances {
+		i := s.instances[k].Instance
+		spec := s.result.Images[i.Component]
+		if spec == nil {
+			continue
+		}
+		machine, _, _ := strings.Cut(s.path(k)[1:], "/")
+		if other := first[machine]; other == nil {
+			first[machine] = i
+		} else if !spec.SameImage(s.result.Images[other.Component]) {
+			found = append(found, onInstance(diag.XTwoImages, s.path(k), i, detail(diag.KindComponent, other.Component)))
+		}
+	}
+	return found
+}
