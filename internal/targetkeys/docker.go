@@ -23,13 +23,28 @@ var docker = Handler{
 		{Name: "docker.generate.image", Default: "false", Example: "true", Values: yesNo, Does: "Whether an image that the engine lacks is made of a small Debian instead of being pulled."},
 		{Name: "docker.option.run.<option>", Type: Prose, Example: "512m", Does: "An option of `docker run`: `docker.option.run.memory = 512m`."},
 		{Name: "docker.option.env.<NAME>", Type: Prose, Example: "value", Does: "A variable of the agent's environment, which its recipes inherit."},
-		{Name: "docker.mount.<FOLDER>", Type: Prose, Example: "uploads:/srv/uploads", Does: "A volume that machines share, or a path of the host, and its folder."},
+		{
+			Name: "docker.mount.<FOLDER>", Type: Prose, Example: "uploads:/srv/uploads",
+			Does: "A volume that machines share, or a path of the host, and its folder.",
+		},
 		{Name: "docker.hostname", Example: "db", Does: "The host name in the container."},
-		{Name: "docker.aliases", Type: List, Example: "db", Does: "More names by which other containers reach it, separated by commas."},
+		{
+			Name: "docker.aliases", Type: List, Example: "db",
+			Does: "More names by which other containers reach it, separated by commas.",
+		},
 		{Name: "docker.label.<NAME>", Type: Prose, Example: "value", Does: "A label of the container."},
-		{Name: "docker.image-id", Example: "sha256:0123", Does: "Set by the plan for a component that is an image: its id."},
-		{Name: "docker.platform", Example: "linux/amd64", Does: "Set by the plan for a component that is an image: its platform."},
-		{Name: "docker.reads", Type: Prose, Example: "/etc/shop.env", Does: "Set by the plan for a component that is an image: the files that it got from outside of the project."},
+		{
+			Name: "docker.image-id", Example: "sha256:0123",
+			Does: "Set by the plan for a component that is an image: its id.",
+		},
+		{
+			Name: "docker.platform", Example: "linux/amd64",
+			Does: "Set by the plan for a component that is an image: its platform.",
+		},
+		{
+			Name: "docker.reads", Type: Prose, Example: "/etc/shop.env",
+			Does: "Set by the plan for a component that is an image: the files that it got from outside of the project.",
+		},
 		{Name: "docker.agent", Example: "/usr/local/bin/roboconf-agent", Type: Path, Does: "The program of this host that is the agent. Without it, the image must start one."},
 		{Name: "docker.agent.args", Type: Prose, Example: "--verbose", Does: "Arguments of the agent, separated by spaces."},
 		{Name: "docker.recipes", Default: "run", Values: []string{"run", "pretend"}, Does: "Whether recipes really run in the container, or are simulated."},

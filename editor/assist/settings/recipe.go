@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 )
 
@@ -68,8 +69,8 @@ func describedKeys() map[string]key {
 	}
 }
 
-// recipeKeys returns the keys of load.RecipeKeys, in their order.
-func recipeKeys() []key {
+// recipeKeys returns the keys of load.RecipeKeys in their order, then those of images.
+func recipeKeys(ofImage bool) []key {
 	known := describedKeys()
 	list := make([]key, 0, len(load.RecipeKeys))
 	for _, name := range load.RecipeKeys {
@@ -80,7 +81,7 @@ func recipeKeys() []key {
 		k.name = name
 		list = append(list, k)
 	}
-	return list
+	return append(list, imageKeys(ofImage)...)
 }
 
 // Complete returns missing keys, or values.
@@ -91,10 +92,10 @@ func (Recipe) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	}
 	items := s.items()
 	if s.inKey {
-		s.keys(items, recipeKeys())
+		s.keys(items, recipeKeys(s.Value(image.KeyImage) != "" || s.Value(image.KeyBuild) != ""))
 		return items.Completion()
 	}
-	k, _ := find(recipeKeys(), s.entry.Key)
+	k, _ := find(recipeKeys(true), s.entry.Key)
 	for rank, v := range slices.Concat(k.values, k.offered) {
 		items.Word(rank, langquery.KindValue, v, "", "")
 	}
@@ -103,5 +104,5 @@ func (Recipe) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 
 // Hover describes a key.
 func (Recipe) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	return hoverOver(g, file, at, recipeKeys())
+	return hoverOver(g, file, at, recipeKeys(true))
 }

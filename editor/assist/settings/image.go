@@ -1,0 +1,61 @@
+package settings
+
+import (
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// imageTexts describes the keys of an image, by name.
+func imageTexts() map[string]i18n.Text {
+	return map[string]i18n.Text{
+		image.KeyImage:               "The container image that the component is. With `build`, a tag for the result.",
+		image.KeyBuild:               "The folder that the image is built from, relative to the project.",
+		image.KeyDockerfile:          "The Dockerfile, relative to the folder of the build.",
+		image.KeyTarget:              "The stage of the Dockerfile to build.",
+		image.KeyBuildNetwork:        "The network of the build.",
+		image.KeyBuildAfter:          "Components whose images are built first.",
+		image.KeyBuildPass:           "Arguments of the build whose values come from the shell or `.env`.",
+		image.KeyBuildArg:            "An argument of the build.",
+		image.KeyBuildSecret:         "A secret of the build: `file:PATH` or `env:NAME`.",
+		image.KeyBuildContext:        "A further context of the build: a folder, a URL or `component:NAME`.",
+		image.KeyPlatform:            "The platform of the image, such as `linux/amd64`.",
+		image.KeyEntrypoint:          "Replaces the entry point of the image, and its command. No shell reads it.",
+		image.KeyCommand:             "Replaces the command of the image: words, or a JSON array. No shell reads it.",
+		image.KeyWorkdir:             "Replaces the working folder of the image.",
+		image.KeyEnv:                 "A variable of the program. `${NAME}` comes from the shell or `.env`.",
+		image.KeyEnvFiles:            "Files with variables of the program. `optional:` allows one to be missing.",
+		image.KeyEnvPass:             "Variables whose values come from the shell or `.env`.",
+		image.KeyStopSignal:          "Replaces the stop signal of the image.",
+		image.KeyTTY:                 "Whether the program has a terminal.",
+		image.KeyStdin:               "Whether the input of the program stays open.",
+		image.KeyHealth:              "Replaces the health check of the image: a shell command, a JSON array, or `none`.",
+		image.KeyHealthInterval:      "The time between two health checks.",
+		image.KeyHealthTimeout:       "The time limit of a health check.",
+		image.KeyHealthRetries:       "How many health checks in a row have to fail.",
+		image.KeyHealthStartPeriod:   "How long after the start failed health checks do not count.",
+		image.KeyHealthStartInterval: "The time between two health checks in the start period.",
+		image.KeyFile:                "A file that is written before the start: `file:PATH`, `env:NAME` or `text:CONTENT`.",
+		image.KeyFileOwner:           "The owner of that file: `USER` or `USER:GROUP`.",
+		image.KeyFileMode:            "The mode of that file, such as `0440`.",
+		image.KeyStartAfter:          "Imported components that only have to run, not to be ready.",
+		image.KeyPorts:               "Published ports, as in Compose: `8080:80`.",
+		image.KeyVolumes:             "Mounts and volumes, as in Compose: `./src:/app`, `data:/var/lib/db`.",
+		image.KeyHostname:            "The host name in the container.",
+		image.KeyAliases:             "More names by which other containers reach it, separated by commas.",
+		image.KeyLabel:               "A label of the container.",
+		image.KeyOption:              "An option of the container, such as `option.memory = 512m`.",
+	}
+}
+
+// imageKeys returns the keys of an image. Unless the file names one, these are the two that do.
+func imageKeys(named bool) (list []key) {
+	texts := imageTexts()
+	for _, k := range image.Keys() {
+		if name, _, _ := strings.Cut(k.Name, "<"); named || name == image.KeyImage || name == image.KeyBuild {
+			list = append(list, key{name: k.Name, value: "${1:value}", does: texts[name]})
+		}
+	}
+	return list
+}
