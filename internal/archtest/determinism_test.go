@@ -28,6 +28,7 @@ var deterministic = []string{
 	"model/decl",
 	"model/diag",
 	"model/external",
+	"model/image",
 	"model/job",
 	"model/load",
 	"model/measure",

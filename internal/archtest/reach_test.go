@@ -29,6 +29,7 @@ const (
 		github.com/opencontainers/go-digest github.com/santhosh-tekuri/jsonschema/v6 github.com/sirupsen/logrus
 		github.com/xhit/go-str2duration/v2 go.yaml.in/yaml/v4 golang.org/x/sync golang.org/x/sys golang.org/x/text `
 	engine = `
+		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
@@ -52,7 +53,7 @@ const (
 		internal/trust internal/atomicfile `
 	platformTypes = language + machines + apiTypes + `
 		internal/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
-		runtime/platform runtime/platform/reach go.yaml.in/yaml/v4 `
+		runtime/plugin/program runtime/platform runtime/platform/reach go.yaml.in/yaml/v4 `
 )
 
 // Why an arrow must not be there.
@@ -104,7 +105,7 @@ var mayReach = []importRule{
 		runtime/plan/...
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
-		model/... runtime/agentd/pid1 runtime/bus runtime/target docker/hostimage docker/aptconfig internal/i18n internal/targetkeys`},
+		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
 	{"docker/aptconfig", leaf, ""},
 	{"docker/hostimage", leaf, ""},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
@@ -286,15 +287,16 @@ var mayReach = []importRule{
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/..."},
 	{"runtime/environment", "it reads a few small files", settings + `
-		model/decl model/load model/packages model/bind internal/javaprops runtime/target`},
+		model/decl model/image model/load model/packages model/bind internal/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
+		runtime/plugin/program
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/webhook
 		internal/secret
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
-		model/decl model/load model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
+		model/decl model/image model/load model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
 		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},
@@ -320,7 +322,7 @@ var mayReach = []importRule{
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
 	{
 		"runtime/managerd/...", "parts of the manager's process that need neither its state machine nor its store",
-		language + "runtime/lifecycle internal/jsoncodec runtime/message samples",
+		language + "runtime/lifecycle internal/javaprops internal/jsoncodec runtime/message samples",
 	},
 	{"runtime/managerd/preferences", "it reads a small file for the process of a manager", settings + machines + `
 		model/bind internal/mail internal/webhook

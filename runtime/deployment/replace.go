@@ -45,7 +45,8 @@ func (f *Record) replacements(
 		declared, _ := platform.Description(platform.ModelProperties(g, t.Targets, st.Component))
 		reason := platform.Difference(requested, wanted, platform.DeclaredPackages(declared, now.Data))
 		if replacer, is := where.(platform.Replacer); is && reason == "" {
-			other, err := replacer.HasOtherImage(ctx, target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)})
+			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)}
+			other, err := replacer.HasOtherImage(ctx, spec)
 			if err != nil {
 				return nil, fmt.Errorf("compare the image of %s: %w", st.Path, err)
 			} else if other {

@@ -77,7 +77,8 @@ func (o *orderer) graphOf(p part) *model.Graph {
 func (o *orderer) findGroups() {
 	byKey, membersAt := map[string]*group{}, map[string][]int{}
 	for _, u := range o.units { // parents come first
-		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.surgeOf != "", u.restartable(), u.replaces, len(u.added), len(u.before))
+		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.surgeOf != "", u.restartable(),
+			u.replaces, len(u.added), len(u.before))
 		parts := slices.Concat(u.before, u.after)
 		for _, p := range parts {
 			key = fmt.Appendln(key, p.decl.Component, p.old, p.idle, p.waiting, model.Consumers(o.graphOf(p), p.decl),

@@ -100,7 +100,8 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
 		}
 		if key == model.DockerReads {
-			list = append(list, trust.Use{What: "read the files of this host " + strings.ReplaceAll(value, "\n", ", "), Line: line, Where: where(key)})
+			what := "read the files of this host " + strings.ReplaceAll(value, "\n", ", ")
+			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
 		if _, mounts := mounted[key]; mounts || docker.OpensHost(key, value) {
 			what := "open this host to the machine: " + value

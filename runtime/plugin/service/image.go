@@ -49,7 +49,8 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	machine := s.o.Environ
 	if run := c.View.Policy.Run; run != model.RunImage && run != "" {
 		p.Args, machine = append([]string{want.Path}, want.Args...), nil
-		p.Env = append(slices.DeleteFunc(slices.Clone(instance.Vars), func(v string) bool { return strings.HasPrefix(v, "HOME=") }), p.Env...)
+		isHome := func(v string) bool { return strings.HasPrefix(v, "HOME=") }
+		p.Env = append(slices.DeleteFunc(slices.Clone(instance.Vars), isHome), p.Env...)
 	}
 	want.Dir, want.Env = cmp.Or(p.Dir, "/"), p.Environ(machine, account.Home, instance.Lookup)
 	c.Secrets = slices.Concat(c.Secrets, p.Secrets)

@@ -1,0 +1,81 @@
+package plan_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/fsmtest"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/plan"
+)
+
+// replacing returns files whose machines of workers have to be replaced.
+func replacing(w plan.Want, stateless bool, machines ...string) plan.Want {
+	w.Replace = map[string]plan.Replacement{}
+	for _, path := range machines {
+		w.Replace[path] = plan.Replacement{Reason: "its image changed", Stateless: stateless}
+	}
+	return w
+}
+
+// asImages makes components images.
+func asImages(w plan.Want, components ...string) plan.Want {
+	policies := map[string]model.Policy{}
+	for _, c := range components {
+		policies[c] = model.Policy{Run: model.RunImage, Image: true}
+	}
+	w.App.Graph = w.App.Graph.WithPolicies(policies)
+	return w
+}
+
+func (s *site) generation(machine string) int {
+	statuses := s.Manager.Statuses(fsmtest.App)
+	return statuses[slices.IndexFunc(statuses, func(st manager.Status) bool { return st.Path == machine })].Gen
+}
+
+func TestMachinesAreReplacedInTurn(t *testing.T) {
+	s := newSite(t, release("a", 80, 2))
+	front, web := s.generation("/front"), s.generation("/web2")
+	p := s.push(replacing(release("b", 80, 2), false, "/web1", "/web2"))
+	if want := "replace /web1, then /web2: its image changed"; !strings.Contains(p.String(), want) || p.Destroys() != 2 {
+		t.Errorf("the plan lacks %q:\n%s", want, p)
+	}
+	s.expect(manager.RolloutDone, "bb")
+	s.expectUpToDate(release("b", 80, 2))
+	if s.generation("/front") != front || s.generation("/web2") == web {
+		t.Errorf("other machines than those of the workers are new:\n%s", s.States())
+	}
+}
+
+func TestReplacedMachineGetsItsNewData(t *testing.T) {
+	s := newSite(t, release("a", 80, 2))
+	next := release("a", 80, 2)
+	next.App.Instances[1].Data = map[string]string{model.DockerPorts: "8080:80"}
+	if p := s.push(replacing(next, false, "/web1")); p.Refused != nil || !slices.Equal(p.Machines, []string{"/web1"}) {
+		t.Fatalf("the plan replaces %q:\n%s", p.Machines, p)
+	}
+	s.expect(manager.RolloutDone, "aa")
+	s.expectUpToDate(next)
+}
+
+func TestOnlyStatelessImageGetsItsSuccessorFirst(t *testing.T) {
+	s := newSite(t, asImages(release("a", 80, 1), "Worker"))
+	if p := s.push(replacing(asImages(release("b", 80, 1), "Worker"), true, "/web1")); len(p.Surge) != 1 {
+		t.Fatalf("no machine serves meanwhile:\n%s", p)
+	}
+	s.expect(manager.RolloutDone, "b")
+}
+
+func TestReplacedImageStopsNoImageThatImportsIt(t *testing.T) {
+	s := newSite(t, asImages(release("a", 80, 1), "Worker", "Balancer"))
+	p := s.push(replacing(asImages(release("a", 80, 1), "Worker", "Balancer"), true, "/web1"))
+	if want := "1  replace /web1: its image changed"; p.String() != want {
+		t.Errorf("the plan is\n%s\nnot\n%s", p, want)
+	}
+	settle(s.Harness)
+	if s.rollout().State != manager.RolloutDone || slices.Contains(s.Runs, "stop /front/lb") {
+		t.Errorf("the rollout is %+v after %q", s.rollout(), s.Runs)
+	}
+}

@@ -1,0 +1,52 @@
+package platform
+
+import (
+	"maps"
+	"testing"
+)
+
+func TestDifference(t *testing.T) {
+	has := map[string]string{
+		"docker.image": "web:1", "docker.image-id": "sha256:1", "docker.ports": "80:80, 443:443", "docker.packages": "curl, git",
+		"docker.agent": "/old", "docker.option.env.ROBOCONF_PEERS": "db", "docker.option.env.ROBOCONF_PROGRAM_57": "a",
+	}
+	for _, c := range []struct{ key, value, want string }{
+		{"docker.image", "web:latest", ""},
+		{"docker.ports", "443:443,80:80", ""},
+		{"docker.agent", "/new", ""},
+		{"docker.packages", "curl, git, of-a-recipe", ""},
+		{"docker.option.env.ROBOCONF_PEERS", "db,cache", ""},
+		{"wait.ready", "5m", ""},
+		{"docker.image-id", "sha256:2", "its image changed"},
+		{"machine.ports", "80:80", "its ports changed"},
+		{"docker.mount./data", "data:/data", "its volumes changed"},
+		{"docker.option.run.memory", "1g", "docker.option.run.memory changed"},
+		{"docker.option.env.ROBOCONF_PROGRAM_57", "b", "the settings of its program changed"},
+	} {
+		wanted := maps.Clone(has)
+		wanted[c.key] = c.value
+		if got := Difference(has, wanted, []string{"git"}); got != c.want {
+			t.Errorf("%s = %s: %q, want %q", c.key, c.value, got, c.want)
+		}
+	}
+	if got := Difference(has, has, []string{"jq"}); got != ImageChanged {
+		t.Errorf("with another declared package: %q", got)
+	}
+	if got := Difference(map[string]string{}, map[string]string{"docker.image": "own"}, nil); got != ImageChanged {
+		t.Errorf("with an image in the target: %q", got)
+	}
+}
+
+func TestStateless(t *testing.T) {
+	for key, c := range map[string]struct {
+		value string
+		want  bool
+	}{
+		"docker.mount./conf": {"/etc/shop:/conf:ro", true}, "docker.mount./data": {"data:/data", false},
+		"machine.ports": {"8080:80", false}, "docker.volumes": {"data:/data", false}, "docker.aliases": {"web", true},
+	} {
+		if got := Stateless(map[string]string{key: c.value}); got != c.want {
+			t.Errorf("%s = %s: %t", key, c.value, got)
+		}
+	}
+}

@@ -1,0 +1,101 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+const never = 24 * time.Hour
+
+// behaviour says when a program does what.
+type behaviour struct {
+	listens, healthy, idle, silent time.Duration
+	elsewhere                      []string
+}
+
+// firstState follows a program in steps of 100 ms, and returns its first state with the time and the reason.
+func firstState(p program.Program, b behaviour) string {
+	r := readiness{program: p, timeout: startTimeout}
+	for age := time.Duration(0); age < time.Hour; age += 100 * time.Millisecond {
+		o := observation{age: age, silence: max(0, age-b.silent), idle: max(0, age-b.idle), reachable: age >= b.listens}
+		if !o.reachable {
+			o.elsewhere = b.elsewhere
+		}
+		if due, counts := r.dueCheck(o); due && age >= b.healthy {
+			r.checkEnded(age, nil, counts)
+		} else if due {
+			r.checkEnded(age, errors.New("exit 1"), counts)
+		}
+		if state, err := r.state(o); state == agent.ServiceReady {
+			return fmt.Sprint("ready after ", age)
+		} else if state == agent.ServiceUnready {
+			return fmt.Sprint("after ", age, ": ", err)
+		}
+	}
+	return "starting"
+}
+
+func TestReadinessOfAnImage(t *testing.T) {
+	const s = time.Second
+	ports := []uint16{5432}
+	health := &program.Health{Interval: 10 * s, Retries: 3, StartInterval: s}
+	patient := &program.Health{Interval: 30 * s, Retries: 1, StartPeriod: 10 * s, StartInterval: s}
+	for name, c := range map[string]struct {
+		program   program.Program
+		behaviour behaviour
+		want      string
+	}{
+		"a worker":                  {program.Program{}, behaviour{listens: never}, "ready after 500ms"},
+		"a worker that loads":       {program.Program{}, behaviour{listens: never, idle: 2 * s}, "ready after 2.2s"},
+		"a worker that computes":    {program.Program{}, behaviour{listens: never, idle: never}, "ready after 5s"},
+		"a server":                  {program.Program{Ports: ports}, behaviour{listens: 3 * s}, "ready after 3s"},
+		"a server that installs":    {program.Program{Ports: ports}, behaviour{listens: 600 * s, silent: 590 * s}, "ready after 10m0s"},
+		"healthy with an open port": {program.Program{Ports: ports, Health: health}, behaviour{listens: 2 * s}, "ready after 2s"},
+		"healthy without ports":     {program.Program{Health: health}, behaviour{listens: never}, "ready after 10s"},
+		"a temporary server":        {program.Program{Ports: ports, Health: health}, behaviour{listens: 14 * s}, "ready after 14s"},
+		"healthy, a closed port":    {program.Program{Ports: ports, Health: health}, behaviour{listens: never}, "ready after 25s"},
+		"a start period":            {program.Program{Health: patient}, behaviour{listens: never, healthy: 4 * s}, "ready after 4s"},
+		"unhealthy": {
+			program.Program{Ports: ports, Health: health}, behaviour{healthy: never}, "after 30s: its health check fails: exit 1",
+		},
+		"no port": {
+			program.Program{Ports: ports},
+			behaviour{listens: never},
+			"after 2m0s: nothing listens on port 5432; if that is right, write ready = none into its recipe",
+		},
+		"loopback": {
+			program.Program{Ports: ports},
+			behaviour{listens: never, elsewhere: []string{"127.0.0.1:5432"}},
+			"after 20s: it listens on 127.0.0.1:5432, but is expected at 0.0.0.0, port 5432",
+		},
+	} {
+		if got := firstState(c.program, c.behaviour); got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestReadyImageIsUnhealthyAfterItsRetries(t *testing.T) {
+	r := readiness{program: program.Program{Health: &program.Health{Retries: 2}}, wasReady: true, healthy: true}
+	failed := errors.New("exit 1")
+	for n, step := range []struct {
+		result error
+		want   agent.ServiceState
+	}{
+		{failed, agent.ServiceReady},
+		{nil, agent.ServiceReady},
+		{failed, agent.ServiceReady},
+		{failed, agent.ServiceUnready},
+		{nil, agent.ServiceReady},
+	} {
+		r.checkEnded(time.Minute, step.result, true)
+		if got, _ := r.state(observation{age: time.Minute}); got != step.want {
+			t.Fatalf("after check %d the state is %d, not %d", n+1, got, step.want)
+		}
+	}
+}
