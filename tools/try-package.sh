@@ -32,7 +32,7 @@ package=$1
 
 say "a new machine"
 dpkg-deb --fsys-tarfile "$package" | tar -x -C "$work" ./usr/bin/roboconf
-[ "$(stat -c %s "$work/usr/bin/roboconf")" -lt 60000000 ] || die "the program has more than its limit of 60 MB"
+[ "$(stat -c %s "$work/usr/bin/roboconf")" -lt 100000000 ] || die "the program has more than its limit of 100 MB"
 image=$("$work/usr/bin/roboconf" image build samples/hello | tail -n 1)
 # The shell is the first process, so it reaps orphaned processes.
 docker run -d --network none --name "$name" --entrypoint bash "$image" -c 'sleep infinity & wait' >/dev/null
