@@ -7,7 +7,9 @@ export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 # Programs have the time of their commit, whatever go env says: it decides which one replaces a manager.
 BUILD   := go build -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
-TESTRUN := go run ./internal/testrun
+# TIMES=1 prints the times of the packages and of the slowest tests.
+TIMES ?=
+TESTRUN := go run ./internal/testrun $(if $(TIMES),-times)
 # PACKAGES and TESTFLAGS select tests: make test PACKAGES=./model/... TESTFLAGS='-run Format -v'
 PACKAGES ?=
 TESTFLAGS ?=

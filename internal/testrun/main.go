@@ -3,7 +3,7 @@
 // It compiles everything before the first test starts. It prints what failed tests said, names skipped tests, and
 // counts. When ROBOCONF_REQUIRE is set, a test may only be skipped for a need that the variable does not list.
 //
-//	testrun [-race] [-tags LIST] [-retry N] PACKAGE... -- [FLAG OF GO TEST]...
+//	testrun [-race] [-tags LIST] [-retry N] [-times] PACKAGE... -- [FLAG OF GO TEST]...
 package main
 
 import (
@@ -24,15 +24,23 @@ func main() {
 	race := flag.Bool("race", false, "use the race detector")
 	tags := flag.String("tags", "", "build tags")
 	retry := flag.Int("retry", 0, "if at most this many tests fail, run each once more, alone")
+	times := flag.Bool("times", false, "print the times of the packages and of the slowest tests")
+	measured := flag.Bool("measure", false, "run the arguments as a test program and print its CPU time, for -times")
 	flag.Parse()
+	if *measured {
+		os.Exit(measure(flag.Args()))
+	}
 	packages, flags := flag.Args(), []string(nil)
 	if i := slices.Index(packages, "--"); i >= 0 {
 		packages, flags = packages[:i], packages[i+1:]
 	}
 	tool := goTool{race: *race, tags: *tags}
+	if self, err := os.Executable(); *times && err == nil {
+		flags = slices.Insert(flags, 0, "-exec='"+self+"' -measure")
+	}
 	r := runner{
 		out: os.Stdout, logs: testenv.Failed, retry: *retry, verbose: slices.Contains(flags, "-v"),
-		strict: os.Getenv(testenv.Env) != "",
+		strict: os.Getenv(testenv.Env) != "", times: *times,
 		test: func(events io.Writer, packages []string, more ...string) error {
 			return tool.run(events, os.Stderr, "test", slices.Concat([]string{"-json", "-vet=off"}, packages, flags, more)...)
 		},

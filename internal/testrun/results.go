@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // action is the kind of an event of go test -json (go doc cmd/test2json, go help buildjson).
@@ -13,6 +14,7 @@ type action string
 const (
 	started     action = "run"
 	printed     action = "output"
+	attribute   action = "attr"
 	buildOutput action = "build-output"
 	passed      action = "pass"
 	failed      action = "fail"
@@ -23,14 +25,16 @@ type event struct {
 	Action        action
 	Package, Test string
 	Output        string
+	Key, Value    string  // of an attribute
 	Elapsed       float64 // seconds
 }
 
 // result is that of a test, or of a package if test is empty.
 type result struct {
 	pkg, test string
-	outcome   action // empty while it runs
-	seconds   float64
+	outcome   action        // empty while it runs
+	seconds   float64       // without queued
+	queued    time.Duration // how long it waited for a slot, by its attribute of that name
 	output    []byte
 }
 
@@ -74,8 +78,12 @@ func (rs *results) add(e event) *result {
 		if !strings.HasPrefix(e.Output, "=== ") {
 			r.output = append(r.output, e.Output...)
 		}
+	case attribute:
+		if e.Key == "queued" {
+			r.queued, _ = time.ParseDuration(e.Value) // 0 if it is no duration
+		}
 	case passed, failed, skipped:
-		r.outcome, r.seconds = e.Action, e.Elapsed
+		r.outcome, r.seconds = e.Action, max(0, e.Elapsed-r.queued.Seconds())
 		return r
 	}
 	return nil

@@ -26,6 +26,7 @@ type runner struct {
 	retry   int
 	verbose bool
 	strict  bool // a skip must name a need
+	times   bool // the summary has the times
 	// test runs go test -json.
 	test func(events io.Writer, packages []string, flags ...string) error
 }
@@ -38,6 +39,9 @@ func (r *runner) run(packages []string) bool {
 	if len(broken) == 0 && len(rs.tests("")) == 0 && len(failures) > 0 && len(failures) <= r.retry {
 		still := r.again(failures)
 		ok, good, failures = len(still) == 0, good+len(failures)-len(still), still
+	}
+	if r.times {
+		rs.printTimes(r.out)
 	}
 	ok = r.printSkips(skips) && ok
 	for _, f := range failures {

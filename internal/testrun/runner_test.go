@@ -81,6 +81,7 @@ func TestVerdict(t *testing.T) {
 		want   string
 	}{
 		"passed":     {runner{}, [][]event{whole(good)}, true, "ok    p 0.0s\n1 passed, 0 failed, 0 skipped\n"},
+		"times":      {runner{times: true}, [][]event{whole(good)}, true, "0s  p TestA\n1 passed"},
 		"no retry":   {runner{}, [][]event{whole(good, bad)}, false, "got 1, want 2\nFAIL  p 0.0s\nFAILED p TestB"},
 		"no test":    {runner{}, [][]event{whole()}, false, "no test ran"},
 		"flaky":      {runner{retry: 2}, [][]event{whole(bad), whole(ran("TestB", passed, ""))}, true, "FLAKY\n  p TestB: failed after 0.0s, then passed"},
