@@ -19,6 +19,8 @@ RETRY ?= 0
 # FUZZTIME is how long each fuzz target runs.
 FUZZTIME ?= 20s
 
+# E2E are the packages of make e2e. The longest is first, so that the others run beside it.
+E2E := ./e2e/cli ./e2e/...
 # SAMPLED are the packages in which -short selects a fixed sample of the cases.
 SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l 'testing\.Short()' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.
@@ -43,7 +45,7 @@ test: ## run the tests that need only Go
 	$(TESTRUN) $(or $(PACKAGES),./...) -- -short $(TESTFLAGS)
 
 e2e: e2e-setup ## run the tests with containers, hosts, brokers and editors; what this machine lacks is named and skipped
-	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),./e2e/...) -- -count=1 -timeout 50m -p 2 -parallel 2 $(TESTFLAGS)
+	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),$(E2E)) -- -count=1 -timeout 50m -p 2 -parallel 2 $(TESTFLAGS)
 
 e2e-setup: build ## build and check the programs and images of make e2e
 	$(if $(RACE),CGO_ENABLED=1 $(BUILD) -race -o bin/race/ ./cmd/roboconf)

@@ -24,7 +24,7 @@ var (
 
 // The commands of the page run as typed, in one shell, and print what it shows.
 func TestAPIPage(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.Curl.Require(t)
 	page, err := os.ReadFile(testenv.Path(t, "docs/reference/api.md"))
 	if err != nil {

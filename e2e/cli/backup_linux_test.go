@@ -17,7 +17,7 @@ import (
 
 // The manager moves twice: from a host that dies to this one, then to another one while it is still alive.
 func TestRestoredManagerTakesOver(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	p := newStaging(t, 2)
 	on, files := deployment.In(p.dir, "staging"), t.TempDir()
 	first, second, phrase := filepath.Join(files, "1"), filepath.Join(files, "2"), filepath.Join(files, "phrase")

@@ -12,7 +12,7 @@ import (
 
 // The files and commands of docs/backups.md work as typed: what was saved is there again on a new machine.
 func TestPageOfBackups(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.Docker.Require(t)
 	dir, u := t.TempDir(), newUser(t)
 	blocks := savePage(t, "backups.md", dir)

@@ -93,7 +93,7 @@ func moves(events []calibrate.Event) (list []string) {
 
 // What ran in containers makes a profile; the simulation that uses it goes through the same states in the same order.
 func TestCalibrateWithContainers(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	at := newTrial(t, "hello")
 	at.run(t, "up", "--until", "started")
 	t.Log(at.run(t, "calibrate"))

@@ -43,7 +43,7 @@ func sarifSchema(t *testing.T) *jsonschema.Schema {
 
 // What check says of the wrong example of each page, and of a text that is wrong in all ways, is valid SARIF 2.1.0.
 func TestSARIFIsValid(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	schema := sarifSchema(t)
 	if schema.Validate(map[string]any{"version": "2.1.0", "runs": []any{map[string]any{}}}) == nil {
 		t.Fatal("the schema accepts a run without a tool")
@@ -118,7 +118,7 @@ func holdRules(t *testing.T, out string) {
 
 // A patch, given to the program patch, makes of one text the other, whatever differs, with and without line ends at the end.
 func TestPatches(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	program := e2e.Patch.Require(t)
 	dir := t.TempDir()
 	plain := strings.NewReplacer("\r", "", "\x00", "") // the program guesses at line ends and at what is no text

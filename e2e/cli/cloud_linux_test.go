@@ -119,7 +119,7 @@ func (a *amazon) pushKilled(t *testing.T) {
 
 // A plan above the budget ends with 1, does not say how to apply it, and is not offered.
 func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	a := newAmazon(t)
 	own := filepath.Join(a.dir, ".roboconf")
 	clitest.Write(t, filepath.Join(own, "prices", "iaas-ec2.properties"),
@@ -142,7 +142,7 @@ func TestAPlanAboveTheBudgetIsRefused(t *testing.T) {
 
 // The commands for an environment work with a cloud. A manager that is killed neither loses a machine nor creates one twice.
 func TestCommandsInACloud(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	a := newAmazon(t)
 	a.target(t, "ami-0000000000000dead", "t3.small")
 	a.finds(t, "ami-0000000000000dead", "doctor", "--at", "cloud", a.dir)
@@ -199,7 +199,7 @@ func TestCommandsInACloud(t *testing.T) {
 
 // One application runs on a host, in a container and in a cloud, and its machines get the address of the database. It also runs without the cloud.
 func TestHybrid(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	hosts := newStaging(t, 0)
 	a := newAmazon(t)
 	a.program = hosts.program

@@ -21,7 +21,7 @@ func (a *amazon) withVolume(t *testing.T, snapshot string) {
 
 // No recipe runs on a machine without its volume. The volume then stays with its environment, wherever the files are.
 func TestVolumesInACloud(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	a := newAmazon(t)
 	clitest.Write(t, filepath.Join(a.machines, "boot"), "")
 	const reason = "The snapshot 'snap-9' does not exist"
@@ -63,7 +63,7 @@ func TestVolumesInACloud(t *testing.T) {
 // The volumes of the model are in the plan, reach the agent, and stay until the user removes them. The machines have no
 // software, because their agents are processes of this host, which must mount nothing.
 func TestVolumesOfTheModelInACloud(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	a := newAmazon(t)
 	account := ec2test.Account{Address: a.service, Name: "AKIASHOP"}
 	clitest.Write(t, filepath.Join(a.machines, "boot"), "")

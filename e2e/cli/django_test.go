@@ -22,7 +22,7 @@ import (
 // Debian's Django serves its administration site through bindings. A group in the database and a session in the cache
 // survive a restart, an upgrade of the package and the loss of the machine. Then one command changes the database.
 func TestDjango(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.Docker.Require(t)
 	dir, u := filepath.Join(t.TempDir(), "admin"), newUser(t)
 	if err := os.CopyFS(dir, os.DirFS("testdata/django")); err != nil {

@@ -19,7 +19,7 @@ import (
 
 // Whatever is killed while an instance is stopped and started again, a terminal or the manager: each recipe runs once.
 func TestClientsAndManagersAreKilled(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	chance := seed.Rand(t)
 	u := newUser(t)
 	dir, told := recorded(t)

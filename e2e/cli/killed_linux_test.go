@@ -21,7 +21,7 @@ func TestDownAfterAKilledUp(t *testing.T) {
 		"while recipes run":       "/back/mysql not deployed -> deploying",
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			parallel(t, busy)
 			dir := lampOnAnyPort(t)
 			u := newUser(t)
 			f := u.killUp(t, dir, when)

@@ -14,7 +14,7 @@ func TestKilledAtEveryStep(t *testing.T) {
 		"client": {client: true}, "manager": {manager: true}, "connections": {hosts: killConnections}, "agents": {hosts: killAgent},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			parallel(t, busy)
 			p := newStaging(t, 0)
 			p.record(t)
 			for k = k.when(` -> `); p.killedAt(t, k); k.after++ {

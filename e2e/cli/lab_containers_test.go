@@ -39,7 +39,7 @@ func (p *driver) frame(name string) {
 
 // One user, the keyboard, real servers in containers: from nothing to nothing.
 func TestContainersByKeys(t *testing.T) {
-	t.Parallel()
+	parallel(t, heavy)
 	e2e.Docker.Require(t)
 	p := sitAtContainers(t)
 	p.Keys("f5")

@@ -140,7 +140,7 @@ func (p *driver) choose(path string) {
 
 // One user, the keyboard, real agents: what is seen is what happens on this host.
 func TestRealLabByKeys(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	p := sit(t)
 	p.Keys("f5", "l")
 	p.until("LAB pretended live reload  ●10/10")
@@ -198,7 +198,7 @@ func TestRealLabByKeys(t *testing.T) {
 
 // Who leaves finds everything again; who takes it down from elsewhere is heard.
 func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	p := sit(t)
 	p.Keys("f5", "l")
 	p.until("●10/10")
@@ -229,7 +229,7 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 
 // The terminal shows the deployment of a released manager, and sends it an operation that has no words.
 func TestLabOfAReleasedManager(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	u := newUser(t)
 	dir := u.released(t).upShop(t)
 	pid := u.managerPid(t, dir)

@@ -26,7 +26,7 @@ func (u *user) addToken(t *testing.T, role, site string) (c api.Credential) {
 
 // The program in tools/openapi knows nothing of this module but the document that the manager serves.
 func TestGeneratedClient(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	u, shop, module := newUser(t), t.TempDir(), t.TempDir()
 	writeShop(t, shop)
 	u.roboconf(t, "6 of 6 started", "up", "--machines", "processes", "--recipes", "pretend", "--until", "started", shop)

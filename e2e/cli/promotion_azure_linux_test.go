@@ -18,7 +18,7 @@ import (
 
 // The lamp goes from az login to its page, and leaves nothing in the subscription.
 func TestPromotionToAzure(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	packages, err := hosttest.SamplePackages("lamp")
 	if err != nil {
 		t.Fatal(err)

@@ -18,7 +18,7 @@ var shownAddress = regexp.MustCompile(`Address: (http://\S+)`)
 // From the lamp in a lab to its page in a cloud with at most 12 keys, in the smallest usual terminal. Then
 // everything is removed by keys.
 func TestPromotionByKeys(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	l := newLaptop(t)
 	term := clitest.Open(t, l.program, l.dir, 80, 24, l.env...)
 	term.Press("\x1b[15~") // F5

@@ -110,7 +110,7 @@ func (l *laptop) pass(t *testing.T, d time.Duration) {
 // The lamp goes to a cloud whose machines cannot reach the manager. It outlives changes of addresses on both sides, and
 // ends on time without its manager.
 func TestPromotionFromALaptop(t *testing.T) {
-	t.Parallel()
+	parallel(t, heavy)
 	l := newLaptop(t)
 	l.roboconf(t, "push", "env", "add", "staging", "--on", "ec2", "--yes", l.dir)
 	l.push(t)

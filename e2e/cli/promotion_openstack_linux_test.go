@@ -20,7 +20,7 @@ import (
 
 // The lamp goes from a clouds.yaml to its page, on machines that cannot reach the manager, and leaves nothing.
 func TestPromotionToOpenStack(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	packages, err := hosttest.SamplePackages("lamp")
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 // The three steps of docs/clouds/vsphere.md lead to the page of the application. The clones of the vendor's simulator
 // are containers that boot from their guestinfo, and cannot connect to this host.
 func TestPromotionToVSphere(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	packages, err := hosttest.SamplePackages("lamp")
 	if err != nil {
 		t.Fatal(err)

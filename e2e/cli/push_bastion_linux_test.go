@@ -72,7 +72,7 @@ func (p *staging) login(t *testing.T, key string) (logout func()) {
 // What ssh reaches, push reaches: by aliases, through a bastion, with host certificates. The key is only in an
 // SSH agent, and sudo wants a password.
 func TestPushThroughABastion(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	p := behindBastion(t, "User admin", "systemd", "sudo")
 	for _, address := range p.Addresses[:2] {
 		p.Run(t, address, "useradd -m -G sudo admin && echo admin:s3cret | chpasswd && cp -r .ssh /home/admin && "+
@@ -132,7 +132,7 @@ func TestPushThroughABastion(t *testing.T) {
 
 // A manager on the bastion has no configuration of ssh, and reaches the aliases of the user.
 func TestManagerOnTheBastion(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	p := behindBastion(t, "User root")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "targets", "three.properties"),
 		"handler = ssh\nembedded.ip = one, two\n")

@@ -16,7 +16,7 @@ import (
 
 // A host that does not answer blocks down only if it has a machine, and then it can be given up.
 func TestDownWithHostsAway(t *testing.T) {
-	t.Parallel()
+	parallel(t, waiting)
 	p := newStaging(t, 1)
 	on := deployment.In(p.dir, "staging")
 	p.serveOn(t, 4)
@@ -40,7 +40,7 @@ func TestDownWithHostsAway(t *testing.T) {
 
 // A host that restarts while the manager is off starts an instance that has imports.
 func TestHostRestartsWithoutManager(t *testing.T) {
-	t.Parallel()
+	parallel(t, waiting)
 	e2e.Docker.Require(t)
 	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 2, "systemd", "sudo")}
 	p.user = newUser(t)

@@ -16,7 +16,7 @@ import (
 
 // A user pushes to hosts by keys alone, in the smallest usual terminal: pushes, leaves, returns, changes a file, removes everything.
 func TestPushByKeys(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	p := newStaging(t, 1)
 	p.serveOn(t, 4)
 	p.record(t)

@@ -19,7 +19,7 @@ import (
 // The commands of docs/push.md run as they are written, in a terminal. Only the hosts and their account are those of
 // the test.
 func TestCommandsOfThePushManual(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.Docker.Require(t)
 	page, err := os.ReadFile("../../docs/push.md")
 	if err != nil {
@@ -93,7 +93,7 @@ func terminalWith(t testing.TB, keys string) *os.File {
 
 // Ctrl-C at the question of a first push leaves no manager, and does not speak of machines.
 func TestCtrlCAtTheFirstQuestion(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	u, dir := newUser(t), filepath.Join(t.TempDir(), "hello")
 	u.roboconf(t, "", "new", dir, "--from", "hello")
 	clitest.Write(t, filepath.Join(dir, ".roboconf", "environments", "prod.properties"), "target = here\n")

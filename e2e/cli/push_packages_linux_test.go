@@ -25,7 +25,7 @@ echo SHA256: $(sha256sum <tool.deb | cut -c 1-64); } >Packages`
 
 // A host gets the packages and the folders of its machine before the first recipe. What fails is tried again.
 func TestPushInstallsThePackagesOfAMachine(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 1)}
 	p.user = newUser(t) // after the hosts, because its cleanup needs them
 	onHost := func(script string) {

@@ -165,7 +165,7 @@ func TestServiceOnAHost(t *testing.T) {
 		"systemd": {[]string{"systemd", "sudo"}, []string{kill, "systemctl restart roboconf-agent"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+			parallel(t, busy)
 			p := newTinyHost(t, tt.packages...)
 			p.write(t, tinyService)
 			p.installs(t)
@@ -268,7 +268,7 @@ func (p tinyHost) upgradeAgent(t *testing.T) {
 // What the released program has deployed with scripts keeps running under today's. Its agent is upgraded when a recipe
 // needs that.
 func TestReleasedAgentOnAHost(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.History.Require(t)
 	p := newTinyHost(t)
 	p.write(t, map[string]string{

@@ -16,7 +16,7 @@ import (
 // A password of sudo that comes after the first push is needed before the manager restarts, and helps only new
 // machines.
 func TestPasswordAfterTheFirstPush(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.Docker.Require(t)
 	p := &staging{dir: filepath.Join(t.TempDir(), "shop"), Hosts: hosttest.Start(t, 2, "systemd", "sudo")}
 	p.user = newUser(t)

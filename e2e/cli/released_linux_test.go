@@ -85,7 +85,7 @@ func (u *user) upShop(t *testing.T) string {
 
 // Commands work with a released manager and leave it running. Only up replaces it, and the agents keep running.
 func TestReleasedManager(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	today := newUser(t)
 	old := today.released(t)
 	dir := old.upShop(t)
@@ -131,7 +131,7 @@ func (u *user) startedTimes(t *testing.T, want int, args ...string) {
 
 // The deployment of a released manager is removed without an up before.
 func TestReleasedManagerDown(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	today := newUser(t)
 	dir := today.released(t).upShop(t)
 	today.roboconf(t, "its machines are removed", "down", dir)
@@ -140,7 +140,7 @@ func TestReleasedManagerDown(t *testing.T) {
 
 // The commands of the released program work with a manager of today.
 func TestReleasedClient(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	today := newUser(t)
 	old := today.released(t)
 	dir := today.upShop(t)
@@ -166,7 +166,7 @@ func TestReleasedClient(t *testing.T) {
 
 // A push upgrades the manager that the released program has put on a host. Agents and instances keep running.
 func TestReleasedManagerOnAHost(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.History.Require(t)
 	p := newStaging(t, 1)
 	p.manageOn(t, p.Addresses[3])

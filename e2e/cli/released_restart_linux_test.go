@@ -12,7 +12,7 @@ import (
 
 // A failed stop recipe ends up --restart as it did in the released program: with 2, before the second instance.
 func TestReleasedExitCodeOfAFailedStop(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	today := newUser(t)
 	for _, u := range []*user{today.released(t), today} {
 		dir := filepath.Join(t.TempDir(), "shop")

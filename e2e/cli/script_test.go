@@ -25,6 +25,7 @@ func TestScripts(t *testing.T) {
 	}
 	path := pathWith(t, program)
 	params := clitest.Scripts(t, "testdata/script", func(e *testscript.Env) error {
+		occupy(e.T().(testing.TB), busy)
 		e.Setenv("PATH", path)
 		// Managers and agents run in the background, so the detector writes to files (Data Race Detector, "Options").
 		reports := filepath.Join(t.TempDir(), "race")

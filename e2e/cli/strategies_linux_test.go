@@ -141,7 +141,7 @@ const (
 // The market loses no request during a canary and two changes of its architecture. A gate ends a canary with errors,
 // and a migration is the point of no return.
 func TestMarketLosesNoRequest(t *testing.T) {
-	t.Parallel()
+	parallel(t, heavy)
 	e2e.Docker.Require(t)
 	m := newMarket(t)
 	m.survivesCanary(t)

@@ -15,7 +15,7 @@ import (
 
 // The program itself, in a terminal: text is typed and saved, the application runs, the screen is given back.
 func TestTerminalStory(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	dir := deploymenttest.Sample(t, "hello")
 	term := clitest.Open(t, e2e.Program(t, "roboconf"), dir, 120, 36)
 	term.Press("# typed\r")

@@ -157,7 +157,7 @@ func (b *balanced) losesWithoutDraining(t *testing.T) {
 
 // The lamp in containers loses no request while it is changed. Without draining it does.
 func TestLampLosesNoRequest(t *testing.T) {
-	t.Parallel()
+	parallel(t, heavy)
 	e2e.Docker.Require(t)
 	b := &balanced{
 		user: newUser(t), dir: lampOnAnyPort(t), worker: "graph/GuestBook", page: "files/guestbook/index.jsp", files: version{1, 8080},
@@ -193,7 +193,7 @@ type shop struct {
 // The shop on hosts loses no request while it is changed, and while push, the manager and the agents are killed. Without
 // draining it does.
 func TestShopLosesNoRequest(t *testing.T) {
-	t.Parallel()
+	parallel(t, heavy)
 	s := newShop(t)
 	s.survivesUpgrades(t)
 	s.survivesRemoval(t)

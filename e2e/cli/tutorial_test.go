@@ -17,7 +17,7 @@ import (
 
 // The commands of docs/tutorial.md work as typed, and print the lines that follow them there.
 func TestTutorial(t *testing.T) {
-	t.Parallel()
+	parallel(t, busy)
 	e2e.Docker.Require(t)
 	e2e.Curl.Require(t)
 	dir, u := filepath.Join(t.TempDir(), "notes"), newUser(t)
