@@ -19,8 +19,9 @@ RETRY ?= 0
 # FUZZTIME is how long each fuzz target runs.
 FUZZTIME ?= 20s
 
-# E2E are the packages of make e2e. The longest is first, so that the others run beside it.
-E2E := ./e2e/cli ./e2e/...
+# E2E are the packages of make e2e. The longest is first, so that the others run beside it in turn. e2e/swarm watches
+# the network of this host, so it must not meet Podman in e2e/deployment.
+E2E := ./e2e/cli ./e2e/swarm ./e2e/...
 # SAMPLED are the packages in which -short selects a fixed sample of the cases.
 SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l 'testing\.Short()' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.

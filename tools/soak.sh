@@ -17,7 +17,7 @@ for ((round = 1; round <= ${ROUNDS:-1}; round++)); do
 	export ROBOCONF_SEED=${replay:-$((RANDOM << 15 | RANDOM))}
 	echo "== round $round, ROBOCONF_SEED=$ROBOCONF_SEED"
 	# In a pipeline, Ctrl-C ends both; in the background it would not.
-	if ! { tier test ./... -- -count=1 -timeout 1h "$@" >&3 | tier e2e -tags e2e,soak ./e2e/cli ./e2e/... -- -count=1 -timeout 2h -p 2 -parallel 2 "$@"; } 3>&1; then
+	if ! { tier test ./... -- -count=1 -timeout 1h "$@" >&3 | tier e2e -tags e2e,soak ./e2e/cli ./e2e/swarm ./e2e/... -- -count=1 -timeout 2h -p 2 -parallel 2 "$@"; } 3>&1; then
 		echo "round $round failed; replay it with: ROBOCONF_SEED=$ROBOCONF_SEED make soak" >&2
 		exit 1
 	fi

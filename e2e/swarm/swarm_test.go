@@ -30,8 +30,7 @@ type bed struct {
 	api     *client.Client
 }
 
-func newBed(t testing.TB) bed {
-	s := clustertest.NewSwarm(t)
+func newBed(t testing.TB, s *clustertest.Swarm) bed {
 	e, err := docker.Connect(t.Context(), docker.HostDiscovery(), s.DockerHost(s.Nodes[0]))
 	must(t, err)
 	t.Cleanup(func() { _ = e.Close() })
@@ -45,9 +44,12 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// The parts mostly wait for the swarm, so they run at once whatever -parallel says.
 func TestSwarm(t *testing.T) {
-	b := newBed(t)
+	clustertest.UseSwarm(t, func(s *clustertest.Swarm) { newBed(t, s).runParts(t) })
+}
+
+// runParts runs the parts at once whatever -parallel says, because they mostly wait for the swarm.
+func (b bed) runParts(t *testing.T) {
 	var parts sync.WaitGroup
 	parts.Go(func() { t.Run("story", func(t *testing.T) { story.Run(t, b.cluster(t)) }) })
 	parts.Go(func() { t.Run("contract", b.contract) })
@@ -143,7 +145,7 @@ func (b bed) left(t testing.TB, domain string) (volumes, others []string) {
 }
 
 func BenchmarkTwentyMachines(b *testing.B) {
-	s := newBed(b)
+	s := newBed(b, clustertest.NewSwarm(b))
 	s.Docker(b, s.manager, "network", "create", "--driver", "overlay", "bare")
 	b.Cleanup(func() { s.Docker(b, s.manager, "network", "rm", "bare") })
 	c := s.cluster(b)

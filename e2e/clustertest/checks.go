@@ -1,0 +1,140 @@
+//go:build linux
+
+package clustertest
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// UseSwarm runs tests on a Swarm, then tests the bed itself: its nodes, its removal, and that this host is unchanged.
+// Both share the bed, because its start takes a minute. The subtests of use must have ended when it returns.
+func UseSwarm(t *testing.T, use func(*Swarm)) {
+	e2e.Swarm.Require(t)
+	checkHost := watchHost(t)
+	s := NewSwarm(t)
+	use(s)
+	t.Run("each node has SSH and its own engine", func(t *testing.T) {
+		for _, n := range s.Nodes {
+			if got := output(t, s.Command(t.Context(), "ssh", "-F", "none", "-i", s.Key(), "-o", "BatchMode=yes",
+				"-o", "UserKnownHostsFile="+s.KnownHosts(), "root@"+n.Address, "docker info -f {{.Name}}")); got != n.Name {
+				t.Errorf("%s has the engine of %s", n.Name, got)
+			}
+		}
+	})
+	t.Run("a task moves with its shared folder", func(t *testing.T) { taskMoves(t, s) })
+	checkHost()
+	checkRemoval(t, s.Bed)
+}
+
+// serve answers each request with the shared file and the name of the node.
+const serve = `$s = IO::Socket::INET->new(LocalPort => 80, Listen => 9);
+while ($c = $s->accept) {
+	while (<$c>) { last if /^\r?$/ }
+	print $c "HTTP/1.0 200 OK\r\n\r\n", qx(cat /data/file), " on $ENV{NODE}";
+	close $c;
+}`
+
+func taskMoves(t *testing.T, s *Swarm) {
+	manager, second, third, name := s.Nodes[0], s.Nodes[1], s.Nodes[2], uniqueName("test")
+	onNodes, onHost := s.SharedFolder(t)
+	must(t, os.WriteFile(filepath.Join(onHost, "file"), []byte("data"), 0o644))
+	s.Drain(t, third)
+	s.Docker(t, manager, "network", "create", "--driver=overlay", "--attachable", name)
+	s.Docker(t, manager, "service", "create", "--detach", "--init", "--name", name, "--network", name,
+		"--endpoint-mode=dnsrr", "--constraint=node.role==worker", "--publish=mode=host,published=8099,target=80",
+		"--mount=dst=/data,volume-opt=type=none,volume-opt=o=bind,volume-opt=device="+onNodes,
+		"--env=NODE={{.Node.Hostname}}", cluster.StockImage, "perl", "-MIO::Socket::INET", "-e", serve)
+	defer s.Docker(t, manager, "service", "rm", name)
+	awaitText(t, "data on node2", func() string { return page(s.Bed, second.Address+":8099") })
+	awaitText(t, "data on node2", func() string {
+		text, _ := s.NodeCommand(t.Context(), manager, "docker", "run", "--rm", "--network", name, cluster.StockImage,
+			"bash", "-c", "exec 3<>/dev/tcp/"+name+"/80; echo >&3; cat <&3").CombinedOutput()
+		return string(text)
+	})
+
+	s.Undrain(t, third)
+	s.Cut(t, second)
+	awaitText(t, "data on node3", func() string { return page(s.Bed, third.Address+":8099") })
+	s.Reconnect(t, second)
+	awaitText(t, "ready", func() string {
+		return s.Docker(t, manager, "node", "inspect", "--format={{.Status.State}}", second.Name)
+	})
+}
+
+// hostState prints what a bed could change. Other tests create networks and containers meanwhile, so of routes, rules
+// and mounts it prints only those that look like a bed's.
+const hostState = `set -e; hostname; cat /etc/hosts /etc/resolv.conf; ls -i /etc/shadow
+docker info --format '{{.ID}} {{.Swarm.LocalNodeState}}'
+cd /proc/sys
+grep -s . vm/{overcommit_memory,panic_on_oom} kernel/panic* kernel/keys/* net/ipv4/{ip_forward,conf/all/*} \
+	net/ipv4/neigh/default/gc_thresh* net/netfilter/nf_conntrack_{max,buckets,tcp_timeout*} net/bridge/* || true
+all=$(ip route && ip -br address && iptables-save && cat /proc/self/mountinfo && ls /var/lib /var/log /run /etc)
+grep -iE '\b10\.(77|96|244)\.|kube|\bcni|\bpods|gwbridge|ingress|\bbed\b|node[0-9]' <<<"$all" || true`
+
+// watchHost returns a function that checks that the host is as it is now. It also runs at the end of the test.
+func watchHost(t *testing.T) (check func()) {
+	before := output(t, exec.Command("bash", "-c", hostState))
+	check = func() {
+		if now := output(t, exec.Command("bash", "-c", hostState)); now != before {
+			t.Errorf("the host had\n%s\nand has\n%s", before, now)
+		}
+	}
+	t.Cleanup(check)
+	return check
+}
+
+// awaitText waits until a text contains a part.
+func awaitText(t *testing.T, part string, read func() string) {
+	t.Helper()
+	wait.Until(t, part, func() error {
+		if text := read(); !strings.Contains(text, part) {
+			return fmt.Errorf("got %s", text)
+		}
+		return nil
+	})
+}
+
+// page returns the page at an address of the bed, or the error.
+func page(b *Bed, address string) string {
+	client := b.HTTPClient()
+	client.Timeout = 3 * time.Second
+	request, err := http.NewRequest("GET", "http://"+address, nil)
+	if err != nil {
+		return err.Error()
+	}
+	text, _, err := send(client, request)
+	if err != nil {
+		return err.Error()
+	}
+	return string(text)
+}
+
+func gone(path string) bool {
+	_, err := os.Stat(path)
+	return os.IsNotExist(err)
+}
+
+// checkRemoval closes a bed that has run containers, unless another process holds it.
+func checkRemoval(t *testing.T, b *Bed) {
+	if len(cgroups(b.Dir)) == 0 {
+		t.Error("the containers are not in control groups of the bed")
+	}
+	if b.closers == nil || t.Failed() {
+		return
+	}
+	must(t, b.Close())
+	if left := cgroups(b.Dir); left != nil || !gone(b.Dir) || !gone(b.network) {
+		t.Errorf("left: %s, %s or %q", b.Dir, b.network, left)
+	}
+}
