@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/container"
 )
 
-// testedPackages are those of e2e/cli/testdata/script/packages_builtin.txtar.
+// testedPackages are the most used ones. Each has a script packages_builtin_NAME.txtar in e2e/cli.
 var testedPackages = []string{"base", "postgresql", "app", "haproxy", "rabbitmq"}
 
 // addedImages are the Debian packages of the other machines in TestTutorial, TestDjango and TestMarketLosesNoRequest.
