@@ -12,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/target/azure/azuretest"
 )
 
@@ -23,7 +22,7 @@ func TestPromotionToAzure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, azure := &laptop{dir: deploymenttest.Sample(t, "lamp")}, azuretest.New()
+	l, azure := &laptop{dir: smallLamp(t)}, azuretest.New()
 	l.cloud, _ = hosttest.NewCloud(t, packages...)
 	azure.Hypervisor = l.cloud
 	login := azure.Serve(t)

@@ -19,7 +19,7 @@ var shownAddress = regexp.MustCompile(`Address: (http://\S+)`)
 // everything is removed by keys.
 func TestPromotionByKeys(t *testing.T) {
 	parallel(t, busy)
-	l := newLaptop(t)
+	l := newLaptop(t, smallLamp(t))
 	term := clitest.Open(t, l.program, l.dir, 80, 24, l.env...)
 	term.Press("\x1b[15~") // F5
 	term.Shows("Lab: processes")

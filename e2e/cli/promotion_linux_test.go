@@ -32,13 +32,21 @@ type laptop struct {
 	dir, url string
 }
 
-func newLaptop(t *testing.T) *laptop {
+// smallLamp returns a copy of the sample lamp without Java and MariaDB. TestPromotionFromALaptop has the real one.
+func smallLamp(t *testing.T) string {
+	t.Helper()
+	dir := deploymenttest.Sample(t, "lamp")
+	hosttest.ShrinkLamp(t, dir)
+	return dir
+}
+
+func newLaptop(t *testing.T, dir string) *laptop {
 	t.Helper()
 	packages, err := hosttest.SamplePackages("lamp")
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := &laptop{dir: deploymenttest.Sample(t, "lamp")}
+	l := &laptop{dir: dir}
 	l.cloud, _ = hosttest.NewCloud(t, packages...)
 	l.account = ec2test.Start(t, l.cloud)
 	l.user = newUser(t) // after the fake, because its cleanup needs that
@@ -111,7 +119,7 @@ func (l *laptop) pass(t *testing.T, d time.Duration) {
 // ends on time without its manager.
 func TestPromotionFromALaptop(t *testing.T) {
 	parallel(t, heavy)
-	l := newLaptop(t)
+	l := newLaptop(t, deploymenttest.Sample(t, "lamp"))
 	l.roboconf(t, "push", "env", "add", "staging", "--on", "ec2", "--yes", l.dir)
 	l.push(t)
 	if err := l.page(); err != nil {

@@ -14,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"
 )
 
@@ -28,7 +27,7 @@ func TestPromotionToOpenStack(t *testing.T) {
 	machines, _ := hosttest.NewCloud(t, packages...)
 	service := openstacktest.Start(t)
 	service.Hypervisor = machines
-	l := &laptop{cloud: machines, user: newUser(t), dir: deploymenttest.Sample(t, "lamp")}
+	l := &laptop{cloud: machines, user: newUser(t), dir: smallLamp(t)}
 	login := filepath.Join(t.TempDir(), "clouds.yaml")
 	clitest.Write(t, login, service.CloudsYAML("openstack"))
 	l.env = append(l.env, "OS_CLIENT_CONFIG_FILE="+login, "OS_CLOUD=openstack", "OS_REGION_NAME=")

@@ -13,7 +13,6 @@ import (
 
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/target/vsphere/vspheretest"
 )
 
@@ -32,7 +31,7 @@ func TestPromotionToVSphere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, config := deploymenttest.Sample(t, "lamp"), t.TempDir()
+	dir, config := smallLamp(t), t.TempDir()
 	u := newUser(t) // last, because its cleanup needs the others
 	u.env = append(u.env, "XDG_CONFIG_HOME="+config)
 	u.env = append(u.env, "SSL_CERT_FILE="+authority, "GOVC_URL="+vcenter.URL, "GOVC_USERNAME="+vspheretest.User,

@@ -72,6 +72,7 @@ func TestOpenStackOfLamp(t *testing.T) {
 func lampIn(t *testing.T, here string, properties map[string]string) {
 	properties[target.ManagerAddress] = managerAddress(t, here)
 	s := startLab(t, "lamp", func(o *deployment.Options) {
+		hosttest.ShrinkLamp(t, o.Source)
 		o.Machines, o.Environment, o.Target = cloud.Kind, "cloud", properties
 	})
 	s.asForetold(t, "lamp")

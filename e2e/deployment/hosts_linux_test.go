@@ -17,6 +17,7 @@ func TestHostsOfLamp(t *testing.T) {
 	e2e.Docker.Require(t)
 	hosts := hosttest.Start(t, 4, packagesOf(t, "lamp")...)
 	s := startLab(t, "lamp", func(o *deployment.Options) {
+		hosttest.ShrinkLamp(t, o.Source)
 		o.Machines, o.Environment, o.Target = ssh.Kind, "staging", hosts.Target(4)
 	})
 	s.asForetold(t, "lamp")
