@@ -28,8 +28,9 @@ export GOFLAGS=-trimpath CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOARM=6 # the old
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 echo "tools"
-nfpm=$(go tool -modfile=tools/dist/go.mod -n nfpm)
-cyclonedx=$(go tool -modfile=tools/dist/go.mod -n cyclonedx-gomod)
+# go tool ignores -trimpath, so it would compile the standard library a second time.
+go build -modfile=tools/dist/go.mod -buildvcs=false -ldflags '-s -w' -o "$work/tools/" tool
+nfpm=$work/tools/nfpm cyclonedx=$work/tools/cyclonedx-gomod
 
 # The go command reads the version only from a separate repository, not from a linked worktree.
 git clone -q --no-checkout "$(git rev-parse --path-format=absolute --git-common-dir)" "$work/source"
