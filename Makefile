@@ -1,18 +1,23 @@
 # Every target says what it does; `make` alone lists them.
 
-TOOL    := go tool -modfile=tools/go.mod
+# go tool ignores -trimpath, so it would compile the standard library a second time.
+TOOL    := go run -modfile=tools/go.mod
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unversioned)
 # One set of flags for programs, tests and checks, so that they share the build cache, also between clones.
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 # Programs have the time of their commit, whatever go env says: it decides which one replaces a manager.
 BUILD   := go build -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
+# RACEFLAGS are also those of internal/testrun. Reports of races need no DWARF, which takes an eighth of the compilation.
+RACEFLAGS := -race -gcflags=all=-dwarf=false
 # TIMES=1 prints the times of the packages and of the slowest tests.
 TIMES ?=
 TESTRUN := go run ./internal/testrun $(if $(TIMES),-times)
 # PACKAGES and TESTFLAGS select tests: make test PACKAGES=./model/... TESTFLAGS='-run Format -v'
 PACKAGES ?=
 TESTFLAGS ?=
+# FULL=1 makes make test run all cases, as make stories does.
+FULL ?=
 # RACE=1 runs the tests of make e2e under the race detector. RETRY is how many failed ones may run once more.
 RACE ?=
 RETRY ?= 0
@@ -31,7 +36,7 @@ CATALOGUE := ./model/diag
 
 .DEFAULT_GOAL := help
 .PHONY: help build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
-.PHONY: screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
+.PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -39,17 +44,23 @@ help: ## list the targets
 build: ## make bin/roboconf; needs only Go
 	$(BUILD) -o bin/ ./cmd/...
 
+compile: build ## compile the tests into the build cache, without running them
+	go list -export -test ./... >/dev/null
+
+compile-race: ## the same for make race and make e2e RACE=1
+	CGO_ENABLED=1 go list $(RACEFLAGS) -tags e2e -export -test ./... >/dev/null
+
 run: build ## open the workbench on samples/lamp
 	bin/roboconf samples/lamp
 
 test: ## run the tests that need only Go
-	$(TESTRUN) $(or $(PACKAGES),./...) -- -short $(TESTFLAGS)
+	$(TESTRUN) $(or $(PACKAGES),./...) -- $(if $(FULL),,-short) $(TESTFLAGS)
 
 e2e: e2e-setup ## run the tests with containers, hosts, brokers and editors; what this machine lacks is named and skipped
 	$(TESTRUN) -tags e2e $(if $(RACE),-race) -retry $(RETRY) $(or $(PACKAGES),$(E2E)) -- -count=1 -timeout 50m -p 2 -parallel 2 $(TESTFLAGS)
 
 e2e-setup: build ## build and check the programs and images of make e2e
-	$(if $(RACE),CGO_ENABLED=1 $(BUILD) -race -o bin/race/ ./cmd/roboconf)
+	$(if $(RACE),CGO_ENABLED=1 $(BUILD) $(RACEFLAGS) -o bin/race/ ./cmd/roboconf)
 	go -C tools/ec2fake build -ldflags '-s -w' -o ../../bin/ec2fake .
 	go -C tools/openapi build -ldflags '-s -w' -o ../../bin/ tool
 	$(BUILD) -o bin/library ./testdata/released/library
@@ -71,17 +82,17 @@ test-openstack: ## hold the real services of OpenStack against the contract of t
 check: fmt-check vet staticcheck shell race stories ## everything that must be green before a change goes in, besides test and e2e
 
 fmt: ## lay the Go files out
-	$(TOOL) gofumpt -w $$(git ls-files '*.go')
+	$(TOOL) mvdan.cc/gofumpt -w $$(git ls-files '*.go')
 
 fmt-check: ## name the Go files that are not laid out
-	@files=$$($(TOOL) gofumpt -l $$(git ls-files '*.go')); \
+	@files=$$($(TOOL) mvdan.cc/gofumpt -l $$(git ls-files '*.go')); \
 	test -z "$$files" || { echo "run make fmt:"; echo "$$files"; exit 1; }
 
 vet: ## go vet
 	go vet -tags e2e,soak ./...
 
 staticcheck: ## staticcheck
-	$(TOOL) staticcheck -tags e2e,soak ./...
+	$(TOOL) honnef.co/go/tools/cmd/staticcheck -tags e2e,soak ./...
 
 shell: ## shellcheck on the scripts, where it is installed; data of earlier versions stay as they were
 	@if command -v shellcheck >/dev/null; then git ls-files '*.sh' .ci/run ':!testdata' ':!samples/*/packages/*' | xargs shellcheck; \
@@ -126,7 +137,7 @@ golden: ## rewrite the golden files; read the difference before you commit it
 	git diff --stat
 
 audit: ## look for known vulnerabilities in what we depend on; needs the network
-	$(TOOL) govulncheck ./...
+	$(TOOL) golang.org/x/vuln/cmd/govulncheck ./...
 
 dist: ## build the archives and packages of a release into dist/; PLATFORMS=linux/amd64 builds that one only
 	tools/dist.sh $(PLATFORMS)

@@ -7,6 +7,7 @@ package main
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -19,9 +20,11 @@ import (
 )
 
 func main() {
+	onlyImages := flag.Bool("images", false, "only build and check the images, which needs no compiler")
+	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	missing, err := checkNeeds(os.Stdout, e2e.Needs(), os.Getenv(testenv.Env))
-	if err == nil && !slices.Contains(missing, e2e.History.Name) {
+	if err == nil && !*onlyImages && !slices.Contains(missing, e2e.History.Name) {
 		err = buildCommit(ctx, os.Stdout, e2e.Released)
 	}
 	if err == nil && !slices.Contains(missing, e2e.Docker.Name) {
