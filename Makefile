@@ -37,9 +37,10 @@ CATALOGUE := ./model/diag
 .DEFAULT_GOAL := help
 .PHONY: help build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
 .PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
+.PHONY: stand-ins remove-stand-ins try-projects
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-15s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## make bin/roboconf; needs only Go
 	$(BUILD) -o bin/ ./cmd/...
@@ -144,6 +145,15 @@ dist: ## build the archives and packages of a release into dist/; PLATFORMS=linu
 
 try-package: ## build the Debian package, install, use and remove it in a container
 	tools/try-package.sh
+
+stand-ins: ## imitate official images on a machine without a registry; IMAGES or the projects in DIR select them
+	tools/stand-ins/stand-ins.sh $(IMAGES)
+
+remove-stand-ins: ## remove the images of make stand-ins
+	tools/stand-ins/stand-ins.sh --remove
+
+try-projects: $(if $(filter docker,$(WITH))$(ROBOCONF),,build) ## start each project in DIR and request its page; WITH=docker uses Docker instead
+	@tools/try-projects.sh "$(DIR)" $(PROJECTS)
 
 clean: ## remove what was built
 	rm -rf bin dist

@@ -1,0 +1,4 @@
+#!/bin/sh
+# The Maven wrapper would read this variable as options.
+unset MAVEN_CONFIG
+exec "$@"
