@@ -49,9 +49,10 @@ compose_down() {
 
 dockerfile_init() { [ -f Dockerfile ] || { echo "error: no Compose file and no Dockerfile" && false; }; }
 dockerfile_up() {
-	local port ports=()
+	local exposed port ports=()
 	run docker build --tag "$id" . || return
-	for port in $(setting port) $(docker inspect --format '{{range $p, $_ := .Config.ExposedPorts}}{{$p}} {{end}}' "$id"); do
+	exposed=$(docker image inspect "$id" | jq -r '.[0].Config.ExposedPorts // {} | keys[]')
+	for port in $(setting port | grep . || echo "$exposed"); do
 		ports+=(--publish "127.0.0.1::$port")
 	done
 	run docker run --detach --name "$id" "${ports[@]}" "$id" && addresses "$id"
@@ -77,8 +78,8 @@ choose_starter() {
 request() {
 	local port address status left end=$((SECONDS + wait))
 	port=$(setting port)
-	address=$(grep -E "${port:+port $port\\b.*}http://" "$work/up" | grep -oE 'http://(127\.[0-9.]+|localhost|0\.0\.0\.0)(:[0-9]+)?' |
-		head -n 1)
+	address=$(grep -E "${port:+port $port\\b.*}http://" "$work/up" |
+		grep -oE 'http://(127\.[0-9.]+|localhost|0\.0\.0\.0)(:[0-9]+)?' | head -n 1)
 	[ -n "$address" ] || { echo "error: no address on this host was printed${port:+ for port $port}" && return 1; }
 	while left=$((end - SECONDS)) && [ $left -gt 0 ]; do
 		status=$(curl --silent --noproxy '*' --max-time $left -o /dev/null -w '%{http_code}' "$address$(setting path)")
@@ -92,6 +93,11 @@ request() {
 	return 1
 }
 
+# last_error FILE prints its last line that begins like an error, or else its last line.
+last_error() {
+	{ grep -vE '^(\+ |$)' "$1" | tail -n 1; grep -iE '^(error|failed|roboconf:)' "$1"; } | tail -n 1 | cut -c -200
+}
+
 # step NAME CMD... notes the duration of a step, and the reason of the project's first failure.
 step() {
 	local began status output=$work/$1
@@ -100,8 +106,7 @@ step() {
 	status=$?
 	took[$1]=$(since "$began")
 	cat "$output" >>"$logs/$name.log"
-	[ $status = 0 ] || [ -n "$reason" ] ||
-		reason="$1: $({ grep -v '^+ ' "$output" | tail -n 1; grep -iE '^(error|failed|roboconf:)' "$output"; } | tail -n 1 | cut -c -200)"
+	[ $status = 0 ] || [ -n "$reason" ] || reason="$1: $(last_error "$output")"
 	return $status
 }
 
@@ -127,7 +132,7 @@ try() {
 
 [ -d "${1:-}" ] || die "name a folder of projects: make try-projects DIR=FOLDER"
 case $with in
-roboconf) roboconf=$(realpath "$roboconf") && [ -x "$roboconf" ] || die "$roboconf is missing: run make build" ;;
+roboconf) roboconf=$(realpath -m "$roboconf"); [ -x "$roboconf" ] || die "$roboconf is missing: run make build" ;;
 docker) command -v jq >/dev/null || die "jq is not installed" ;;
 *) die "unknown value \"$with\" for WITH: use roboconf or docker" ;;
 esac

@@ -4,5 +4,6 @@ set -e
 names=$(awk 'BEGIN { for (name in ENVIRON) printf "${%s} ", name }')
 for template in /etc/nginx/templates/*.template; do
 	[ -f "$template" ] || continue
-	envsubst "$names" <"$template" >"${NGINX_ENVSUBST_OUTPUT_DIR:-/etc/nginx/conf.d}/$(basename "$template" .template)"
+	output=${NGINX_ENVSUBST_OUTPUT_DIR:-/etc/nginx/conf.d}/$(basename "$template" .template)
+	envsubst "$names" <"$template" >"$output"
 done
