@@ -108,7 +108,7 @@ make_frontend() {
 # conda PACKAGE... installs packages into the build's folder "prefix", which becomes /usr/local.
 conda() {
 	need micromamba
-	quietly micromamba create -y -p "$root/prefix" --relocate-prefix /usr/local --override-channels -c conda-forge "$@"
+	quietly micromamba create -qy -p "$root/prefix" --relocate-prefix /usr/local --override-channels -c conda-forge "$@"
 	rm -rf "$root"/prefix/{conda-meta,man,sbin,share/{doc,info,man}}
 	[ ! -d "$root/prefix/ssl" ] || ln -sf /etc/ssl/certs/ca-certificates.crt "$root/prefix/ssl/cert.pem"
 }
@@ -183,7 +183,7 @@ describe() {
 	mysql) [ "${major:-9}" -ge 8 ] || minor=8.0; echo "${minor:-${major:-9}} debian" ;;
 	mongo) echo "${major:-8} debian" ;;
 	python) echo "${minor:-3.14} $full" ;;
-	node) echo "${major:-24} $full" ;;
+	node) echo "$(((${major:-24} + 1) / 2 * 2)) $full" ;; # conda-forge lacks some odd versions
 	golang) echo "${minor:-1.26} $full" ;;
 	eclipse-temurin | openjdk) echo "${major:-25} $system" ;;
 	maven) [[ $2 =~ (temurin|jdk|corretto)-([0-9]+) ]] && echo "${BASH_REMATCH[2]} $system" || echo "25 $system" ;;
