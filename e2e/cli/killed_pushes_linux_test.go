@@ -35,7 +35,7 @@ func (k killing) when(moment string) killing {
 
 // Whatever is killed during a push, the same push finishes the work: no machine is created twice, no recipe runs twice.
 func TestKilledPushes(t *testing.T) {
-	parallel(t, waiting)
+	parallel(t, busy)
 	p := newStaging(t, 1)
 	client, manager, both := killing{client: true}, killing{manager: true}, killing{client: true, manager: true}
 	p.survives(t, [][2]killing{
@@ -53,7 +53,7 @@ const (
 
 // The same is true for the agents on the hosts, and for the connections of the manager to them.
 func TestKilledHosts(t *testing.T) {
-	parallel(t, waiting)
+	parallel(t, busy)
 	p := newStaging(t, 1)
 	agents, connections := killing{hosts: killAgent}, killing{hosts: killConnections}
 	recipe := killing{hangs: true, hosts: `grep -q '"/db"' .roboconf/lease && while [ -e /tmp/hang ]; do sleep 0.1; done && ` + killAgent}
@@ -65,7 +65,7 @@ func TestKilledHosts(t *testing.T) {
 
 // The same is true for a manager on a host of its own.
 func TestKilledManagerElsewhere(t *testing.T) {
-	parallel(t, waiting)
+	parallel(t, busy)
 	p := newStaging(t, 2)
 	p.manageOn(t, p.Addresses[4])
 	manager := killing{manager: true}

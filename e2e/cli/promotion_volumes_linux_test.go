@@ -19,7 +19,7 @@ import (
 // A machine of a cloud gets the packages and the volume that the model of the lab names. The data outlive the machine,
 // however that ends.
 func TestPromotionWithAVolume(t *testing.T) {
-	parallel(t, waiting)
+	parallel(t, busy)
 	packages, err := hosttest.SamplePackages("lamp") // that image is ready
 	if err != nil {
 		t.Fatal(err)

@@ -78,7 +78,7 @@ func (p *staging) push(t *testing.T) {
 
 // An application runs on three hosts with SSH. Manager and hosts end and return, and nothing is left at the end.
 func TestPush(t *testing.T) {
-	parallel(t, waiting)
+	parallel(t, busy)
 	p := newStaging(t, 0)
 	on := deployment.In(p.dir, "staging")
 	clitest.Write(t, filepath.Join(p.dir, ".roboconf", "environments", "staging.properties"), "target = three\ntarget./db = data\n")
@@ -189,7 +189,7 @@ func (p *staging) fails(t *testing.T) {
 
 // The manager runs on a host of its own. The folder of the application can be on any host.
 func TestPushToAManager(t *testing.T) {
-	parallel(t, waiting)
+	parallel(t, busy)
 	p := newStaging(t, 1)
 	own := t.TempDir() // upgrades changes the time of the program
 	copyPrograms(t, own, "roboconf", "roboconf-agent")
