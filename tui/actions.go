@@ -175,6 +175,7 @@ var leaders = []struct{ key, id string }{
 	{"N", "rollout.promote"},
 	{"X", "rollout.abort"},
 	{"C", pane.AddComponent},
+	{"I", "app.init"},
 	{"a", "text.actions"},
 	{"d", "text.format"},
 	{"b", "text.back"},

@@ -62,9 +62,12 @@ func (ap *applications) opened(ws *workspace.Workspace, err error) {
 // openFolder opens a folder in addition to the open ones, whose exports can satisfy its external imports. If the
 // folder does not exist, it offers to create an application there.
 func (ap *applications) openFolder(typed string) {
-	group, dir := ap.cfg.Group, ap.expand(typed)
+	group, projects, dir := ap.cfg.Group, ap.cfg.Projects, ap.expand(typed)
 	ap.later(func() tea.Msg {
-		ws, err := group.Add(dir)
+		if projects != nil && projects.LacksModel(dir) {
+			return outcome(func() { ap.offerInit(dir) })
+		}
+		ws, err := group.Add(workspace.ModelOf(dir))
 		return outcome(func() {
 			if !errors.Is(err, fs.ErrNotExist) || ap.createOff() != "" {
 				ap.opened(ws, err)

@@ -113,7 +113,8 @@ func (m *Model) connect(cfg Config) {
 	m.first = &firstScreen{shared: s, sessions: m.sessions, apps: m.apps, lessons: m.lessons}
 	m.parts = []part{m.texts, m.edits, m.language, m.runs, m.lessons}
 	m.actions = []func() []pane.Action{
-		m.workActions, m.apps.addActions, m.language.languageActions, m.screenActions, m.runs.runActions,
+		m.workActions, m.apps.addActions, m.apps.initActions,
+		m.language.languageActions, m.screenActions, m.runs.runActions,
 		m.runs.closeActions, m.runs.environmentActions, m.runs.reloadActions, m.runs.rolloutActions, m.runs.timeActions,
 		m.lessons.learnActions, m.lessons.tourActions, m.textActions, m.prefs.editorPreferenceActions, m.personalActions,
 	}

@@ -50,6 +50,8 @@ type Config struct {
 	Create func(dir string) error
 	// CreateEmpty creates an application without software in a folder that has other files; nil if that is not possible.
 	CreateEmpty func(dir string) error
+	// Projects converts Compose files and Dockerfiles; nil if that is not possible.
+	Projects *Projects
 	// Recent lists the applications for the welcome screen; it may take a moment. Remember adds an opened one. Both
 	// may be nil.
 	Recent   func() []Recent
@@ -200,6 +202,9 @@ func New(cfg Config) *Model {
 		m.prefs.report(problems)
 	}
 	m.lessons.openAtStart()
+	if p := cfg.Projects; p != nil && p.Offered != "" {
+		m.apps.offerInit(p.Offered)
+	}
 	return m
 }
 

@@ -82,6 +82,7 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 	actions := []pane.Action{
 		act("welcome.sample", "enter", "Open", none, fs.openSelected),
 		wish("welcome.new", "n", "New application", fs.apps.createOff(), fs.apps.askNew()),
+		act("welcome.init", "i", "Init a project", fs.apps.initOff(), fs.apps.askInit),
 		wish("welcome.folder", "o", "Open a folder", "", pane.Ask{
 			Title: "Open a folder", Hint: "its path", Then: func(dir string) []pane.Intent { fs.apps.openFolder(dir); return nil },
 		}),

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/tui"
 )
 
 type initOptions struct {
@@ -23,7 +24,7 @@ type initOptions struct {
 	dryRun bool
 }
 
-const initLong = `Reads the Compose file of a project, or else its Dockerfile, and writes the model into the folder roboconf.
+const initLong = `Reads the Compose file of a project, or else its Dockerfile, and writes the model into roboconf/.
 No other file changes. With a Dockerfile, the lines of a Procfile name the processes. What cannot be honoured is listed
 with its line. Values of .env and of the shell are not copied: they are read when a plan is made.
 
@@ -60,7 +61,7 @@ func projectFolder(args []string) string {
 	} else if compose.Find(dir) == "" {
 		dir = currentFolder()
 	}
-	if root := scaffold.RootOf(dir); root != "" {
+	if root := workspace.RootOf(dir); root != "" {
 		return root
 	}
 	if len(args) == 0 {
@@ -145,6 +146,26 @@ func initLine(root string) string {
 // tellIfOutdated says in one line that the files of a project no longer match its model.
 func tellIfOutdated(ctx context.Context, s streams, model string) {
 	if reason := scaffold.Outdated(ctx, model, os.LookupEnv); reason != "" {
-		s.say("%s; update the model with: %s", reason, initLine(scaffold.RootOf(model)))
+		s.say("%s; update the model with: %s", reason, initLine(workspace.RootOf(model)))
 	}
+}
+
+// projects returns init for the workbench. offered is a project without a model that the user opened; "" for none.
+func projects(s streams, offered string) *tui.Projects {
+	plan := func(ctx context.Context, dir string) (tui.InitPlan, error) {
+		root, err := filepath.Abs(projectFolder([]string{dir}))
+		if err != nil {
+			return tui.InitPlan{}, err
+		}
+		p, err := scaffold.PlanInit(ctx, root, scaffold.InitOptions{LookupEnv: os.LookupEnv})
+		if err != nil {
+			return tui.InitPlan{}, err
+		}
+		return tui.InitPlan{
+			Root: root, New: p.New, Changed: len(p.Changes) > 0, Report: p.Report(),
+			Apply: func() error { return translate(s, p.Model, p.Apply()) },
+		}, nil
+	}
+	lacks := func(dir string) bool { return lacksModel(dir) != "" }
+	return &tui.Projects{Offered: offered, Plan: plan, LacksModel: lacks}
 }

@@ -1,11 +1,11 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -38,7 +38,11 @@ func openWorkbench(ctx context.Context, s streams, args []string, traced, domain
 		}
 		cfg.Record = &record
 	}
-	if model := currentFolder(); len(args) == 0 && filepath.Base(model) == workspace.ModelFolder {
+	if dir := folderOf(args); traced == "" && lacksModel(dir) != "" && !hasApplications(dir) {
+		cfg.Projects = projects(s, dir)
+		return show(ctx, s, cfg, domain, plain)
+	}
+	if model := currentFolder(); len(args) == 0 && workspace.RootOf(model) != "" {
 		args = []string{model}
 	}
 	if len(args) == 0 && hasProcfile(".") && !isApplication(".") {
@@ -69,7 +73,7 @@ func show(ctx context.Context, s streams, cfg tui.Config, domain string, plain b
 		}
 		return translate(s, dir, scaffold.WithParents(dir))
 	}
-	cfg.Remember = own.Remember
+	cfg.Projects, cfg.Remember = cmp.Or(cfg.Projects, projects(s, "")), own.Remember
 	cfg.Recent = func() []tui.Recent { return recent(ctx, own, root) }
 	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
 	cfg.Labs, cfg.Preflight, cfg.Browse = open.offer(), preflight, browse
@@ -101,6 +105,12 @@ func openAll(cfg *tui.Config, dir string) error {
 	}
 	cfg.Workspace = cfg.Group.Workspaces()[0]
 	return nil
+}
+
+// hasApplications reports whether there are applications below a folder.
+func hasApplications(dir string) bool {
+	found, _ := workspace.Discover(dir) // a folder that cannot be read has none
+	return len(found) > 0
 }
 
 // offered returns the samples for the welcome screen.

@@ -143,7 +143,7 @@ func (c *conversion) orderBuilds() {
 	}
 	for _, s := range c.services {
 		for _, d := range s.imports {
-			if s.Build != nil && d.on.copies > 0 {
+			if d.on.copies > 0 {
 				s.buildAfter(d.on)
 			}
 		}
@@ -153,7 +153,7 @@ func (c *conversion) orderBuilds() {
 func tagOf(reference string) string { return strings.TrimSuffix(reference, ":latest") }
 
 func (s *service) buildAfter(other *service) {
-	if other != nil && other.Build != nil && !slices.Contains(s.builtAfter, other) &&
+	if other != nil && s.Build != nil && other.Build != nil && !slices.Contains(s.builtAfter, other) &&
 		!other.needsBuild(s, map[*service]bool{}) {
 		s.builtAfter = append(s.builtAfter, other)
 	}

@@ -44,9 +44,6 @@ func (c *conversion) count() {
 			c.note(s.Name, Changed, "profiles", "it has no instance; to run it, set %s=%s in .env and convert again",
 				profilesVariable, s.Profiles[0])
 		}
-		if s.Image == "" && s.Build == nil { // a provider
-			s.copies = 0
-		}
 		if s.Deploy != nil && s.Deploy.Mode != "" && s.Deploy.Mode != "replicated" {
 			c.note(s.Name, Changed, "deploy.mode", "%s: one machine in place of one on each node", s.Deploy.Mode)
 		}
@@ -117,7 +114,8 @@ func (c *conversion) noteNetworks() {
 	}
 	slices.Sort(used)
 	if used = slices.Compact(used); len(used) > 1 {
-		c.note("", Changed, "networks", "%s become one network, so all services reach each other", strings.Join(used, ", "))
+		c.note("", Changed, "networks", "%s become one network, so all services reach each other",
+			strings.Join(used, ", "))
 	}
 	for _, name := range used {
 		switch n, key := c.project.Networks[name], "networks."+name; {

@@ -33,6 +33,7 @@ func ofHost(name string) treatment {
 const (
 	noOption    = "a machine has no such option"
 	noNodes     = "there are no nodes"
+	noPull      = "an image of the engine is used without asking a registry"
 	rootOfAgent = "the agent of the machine needs the privileges of root"
 )
 
@@ -109,10 +110,10 @@ var ofService = map[string]treatment{
 	"pre_start":           left("hooks are not run; put the commands into `command`, or into a job"),
 	"pre_stop":            left("hooks are not run; put the commands into `command`, or into a job"),
 	"privileged":          option("privileged").asked(),
-	"profiles":            own("no instance unless `COMPOSE_PROFILES` names one, or another service needs it"),
+	"profiles":            own("no instance unless `COMPOSE_PROFILES` or a dependency asks for it"),
 	"provider":            left("the file does not say what the provider creates; write recipes for it"),
-	"pull_policy":         left("an image of the engine is used without asking a registry").but("missing", "if_not_present", "never", "build"),
-	"pull_refresh_after":  left("an image of the engine is used without asking a registry"),
+	"pull_policy":         left(noPull).but("missing", "if_not_present", "never", "build"),
+	"pull_refresh_after":  left(noPull),
 	"read_only":           option("readonly-rootfs"),
 	"restart":             own("`restart`; `unless-stopped` is `always`"),
 	"runtime":             option("runtime"),
@@ -163,7 +164,7 @@ var ofService = map[string]treatment{
 	"build.tags":                         left("the build has no such option"),
 	"build.target":                       own("`build.target`"),
 	"build.ulimits":                      left("the build has no such option"),
-	"depends_on.condition":               own("`service_completed_successfully` gives the other service `job = true`"),
+	"depends_on.condition":               own("a service that must complete gets `job = true`"),
 	"depends_on.required":                own("`false`: the import is optional"),
 	"depends_on.restart":                 left("a service keeps running when another one restarts"),
 	"deploy.endpoint_mode":               left(noNodes).but("vip", "dnsrr"),
@@ -176,8 +177,8 @@ var ofService = map[string]treatment{
 	"deploy.restart_policy.delay":        own("`restart.delay`"),
 	"deploy.restart_policy.max_attempts": own("as `restart`"),
 	"deploy.restart_policy.window":       idle("Compose ignores it, too"),
-	"deploy.rollback_config":             left("`application.rollout` says how a change is applied"),
-	"deploy.update_config":               left("`application.rollout` says how a change is applied"),
+	"deploy.rollback_config":             left("see `application.rollout`"),
+	"deploy.update_config":               left("see `application.rollout`"),
 
 	"deploy.resources.limits.cpus":                    option("nano-cpus"),
 	"deploy.resources.limits.devices":                 left(noOption),

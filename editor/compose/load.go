@@ -96,7 +96,8 @@ func (r *reader) oddities() string {
 		text := string(f.Content)
 		for _, odd := range textfile.Odds(text) {
 			line := 1 + strings.Count(text[:odd.Start], "\n")
-			return fmt.Sprintf("; line %d of %s has %s, which YAML takes for a letter: replace it", line, filepath.Base(f.Filename), odd.Name(text))
+			return fmt.Sprintf("; line %d of %s has %s, which YAML takes for a letter: replace it",
+				line, filepath.Base(f.Filename), odd.Name(text))
 		}
 	}
 	return ""

@@ -40,6 +40,10 @@ func (c *conversion) nameServices() {
 		return free
 	}
 	for _, name := range sortedKeys(c.project.Services) {
+		if c.project.Services[name].Provider != nil {
+			c.note(name, Left, "provider", "the service is left out: %s", ofService["provider"].Text)
+			continue
+		}
 		component := componentName(name)
 		if syntax.IsKeyword(component) {
 			component += "Service"

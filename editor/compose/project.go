@@ -156,12 +156,15 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 		host := inner
 		if inner < firstFreePort {
 			host += portShift
-			for slices.Contains(taken, host) || slices.ContainsFunc(ports, func(p string) bool { return portNumber(p) == host }) {
+			isHost := func(p string) bool { return portNumber(p) == host }
+			for slices.Contains(taken, host) || slices.ContainsFunc(ports, isHost) {
 				host++
 			}
 		}
 		taken = append(taken, host)
-		s.Ports = append(s.Ports, types.ServicePortConfig{Target: uint32(inner), Published: strconv.Itoa(host), Protocol: protocol})
+		s.Ports = append(s.Ports, types.ServicePortConfig{
+			Target: uint32(inner), Published: strconv.Itoa(host), Protocol: protocol,
+		})
 	}
 	return s
 }
@@ -179,8 +182,8 @@ var basePorts = map[string]string{
 	"nginx-unprivileged": "8080", "tomcat": "8080", "jetty": "8080", "aspnet": "8080", "ghost": "2368",
 }
 
-// ports returns the ports on which the program listens, as PORT[/PROTOCOL]; none if nothing names them. process replaces
-// the command, if it has a line.
+// ports returns the ports on which the program listens, as PORT[/PROTOCOL]; none if nothing names them. process
+// replaces the command, if it has a line.
 func (d *dockerfile) ports(process instruction) (ports []string) {
 	line := d.entrypoint.plain() + " " + d.command.plain()
 	if process.line > 0 {
@@ -191,7 +194,8 @@ func (d *dockerfile) ports(process instruction) (ports []string) {
 		inCommand = m[1:]
 	}
 	for _, e := range d.exposed {
-		if port := strings.TrimSuffix(strings.ToLower(e.text), "/tcp"); portNumber(port) > 0 && !slices.Contains(ports, port) {
+		port := strings.TrimSuffix(strings.ToLower(e.text), "/tcp")
+		if portNumber(port) > 0 && !slices.Contains(ports, port) {
 			ports = append(ports, port)
 		}
 	}

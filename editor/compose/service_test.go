@@ -32,8 +32,9 @@ func wantKeys(t *testing.T, app *Application, component, lines string) {
 	t.Helper()
 	text := app.text("graph/" + component + "/recipe.properties")
 	got := map[string]string{}
-	for _, e := range properties.Parse(text).Entries {
-		got[e.Key] = e.Value
+	f := properties.Parse(text)
+	for _, e := range f.Entries {
+		got[e.Key] = f.Exact(e)
 	}
 	for line := range strings.SplitSeq(lines, "\n") {
 		key, want, wanted := strings.Cut(strings.TrimLeft(line, "\t"), " =")
@@ -68,30 +69,39 @@ func TestKeysOfAService(t *testing.T) {
 		`hostname: a, container_name: bc`: "hostname = a\naliases = bc",
 		`scale: "${FROM_SHELL}"`:          "aliases = web",
 
-		`environment: [A=$TOKEN, B, "C=", 'D=a\b #c', FROM_SHELL]`:           "env.A = $TOKEN\nenv-pass = B, FROM_SHELL\nenv.C =\nenv.D = a\\b #c",
-		`environment: {A: 1, B: null, c.d: "x ", E: '"q"'}`:                  "env.A = 1\nenv-pass = B\nenv.c.d = x \nenv.E = \"q\"",
-		`environment: {A: "${COMPOSE_PROJECT_NAME}-$$COMPOSE_PROJECT_NAME"}`: "env.A = shop-$$COMPOSE_PROJECT_NAME",
-		`env_file: [.env, {path: a.env, required: false, format: raw}]`:      "env-files = .env, optional:raw:a.env",
-		`labels: ["a.b=Host($$x)", c]`:                                       "label.a.b = Host($$x)\nlabel.c =",
+		`environment: [A=$TOKEN, B, "C=", 'D=a\b #c', FROM_SHELL]`: "" +
+			"env.A = $TOKEN\nenv-pass = B, FROM_SHELL\nenv.C =\nenv.D = a\\b #c",
+		`environment: {A: 1, B: null, c.d: "x ", E: '"q"'}`: "" +
+			"env.A = 1\nenv-pass = B\nenv.c.d = x \nenv.E = \"q\"",
+		`environment: {A: "${COMPOSE_PROJECT_NAME}-$$COMPOSE_PROJECT_NAME"}`: "" +
+			"env.A = shop-$$COMPOSE_PROJECT_NAME",
+		`env_file: [.env, {path: a.env, required: false, format: raw}]`: "" +
+			"env-files = .env, optional:raw:a.env",
+		`labels: ["a.b=Host($$x)", c]`: "label.a.b = Host($$x)\nlabel.c =",
 
-		`ports: [80, "${P:-81}:81", "7000-7010:7000-7010/udp"]`:  "ports = 80, ${P:-81}:81, 7000-7010:7000-7010/udp",
+		`ports: [80, "${P:-81}:81", "7000-7010:7000-7010/udp"]`: "" +
+			"ports = 80, ${P:-81}:81, 7000-7010:7000-7010/udp",
 		`ports: [{target: 80, published: "$P", host_ip: "::1"}]`: "ports = [::1]:$P:80",
 		`ports: ["8080:80", "6005-6015:81"], scale: 2`:           "ports = 80, 6005-6015:81",
 		`ports: [80], command: sleep infinity`:                   "ready = none",
 		`expose: [80], command: [tail, -f, /dev/null]`:           "ready = none",
 		`ports: [80], command: sh -c "sleep 5; serve"`:           "ready",
 
-		`volumes: [".:/app", /app/node_modules, "data:/d:ro", "~/x:/x"]`:    "volumes = .:/app, /app/node_modules, data:/d:ro, ~/x:/x",
-		`volumes: ["${PWD}/a:/a", "${DIR:-./b}:/b", "$NONE/c:/c"]`:          "volumes = ./a:/a, ${DIR:-./b}:/b, $NONE/c:/c",
+		`volumes: [".:/app", /app/node_modules, "data:/d:ro", "~/x:/x"]`: "" +
+			"volumes = .:/app, /app/node_modules, data:/d:ro, ~/x:/x",
+		`volumes: ["${PWD}/a:/a", "${DIR:-./b}:/b", "$NONE/c:/c"]`: "" +
+			"volumes = ./a:/a, ${DIR:-./b}:/b, $NONE/c:/c",
 		`volumes: ["./a:/a:ro,z", "/etc/b:/b"]`:                             `volumes = ["./a:/a:ro,z", "/etc/b:/b"]`,
 		`volumes: [{type: bind, source: a, target: /a, read_only: true}]`:   "volumes = ./a:/a:ro",
 		`tmpfs: /a, volumes: [{type: tmpfs, target: /b, tmpfs: {size: 9}}]`: "option.tmpfs = /b:size=9,/a",
 
 		`secrets: [{source: s, target: t, uid: "5", mode: 0440}]`: "file./run/secrets/t = file:s.txt\n" +
 			"file-owner./run/secrets/t = 5:0\nfile-mode./run/secrets/t = 0440",
-		`configs: [inline, {source: file, target: /etc/f}]`: "file./inline = text:a $TOKEN\nvolumes = ./s.txt:/etc/f:ro",
+		`configs: [inline, {source: file, target: /etc/f}]`: "" +
+			"file./inline = text:a $TOKEN\nvolumes = ./s.txt:/etc/f:ro",
 
-		`healthcheck: {test: [CMD, a, b], interval: 90s, timeout: 1.5s, retries: 2}`: `health = ["a", "b"]` +
+		`healthcheck: {test: [CMD, a, b], interval: 90s, timeout: 1.5s, retries: 2}`: "" +
+			`health = ["a", "b"]` +
 			"\nhealth.interval = 90s\nhealth.timeout = 1500ms\nhealth.retries = 2",
 		`healthcheck: {test: "a $$B"}`: "health = a $$B",
 		`healthcheck: {disable: true}`: "health = none",
@@ -100,12 +110,15 @@ func TestKeysOfAService(t *testing.T) {
 		`restart: "on-failure:4"`:      "restart = on-failure:4",
 		`stop_grace_period: 1m30s`:     "timeout.stop = 90s\nrestart = no",
 		`read_only: true, pid: host`:   "option.readonly-rootfs = true\noption.pid-mode = host",
-		`deploy: {restart_policy: {condition: on-failure, max_attempts: 2, delay: 3s}}`: "restart = on-failure:2\nrestart.delay = 3s",
+		`deploy: {restart_policy: {condition: on-failure, max_attempts: 2, delay: 3s}}`: "" +
+			"restart = on-failure:2\nrestart.delay = 3s",
 
-		`build: {context: sub, dockerfile: D, target: t, args: [A=$TOKEN, FROM_SHELL], secrets: [s]}`: "build = sub\n" +
+		`build: {context: sub, dockerfile: D, target: t, args: [A=$TOKEN, FROM_SHELL], secrets: [s]}`: "" +
+			"build = sub\n" +
 			"build.dockerfile = D\nbuild.target = t\nbuild.arg.A = $TOKEN\nbuild.pass = FROM_SHELL\nbuild.secret.s = file:s.txt",
-		`build: {context: sub, dockerfile_inline: FROM x}`: "build.dockerfile = ../roboconf/graph/Web/Dockerfile",
-		`build: "https://example.org/a.git#main"`:          "build = https://example.org/a.git#main",
+		`build: {context: sub, dockerfile_inline: FROM x}`: "" +
+			"build.dockerfile = ../roboconf/graph/Web/Dockerfile",
+		`build: "https://example.org/a.git#main"`: "build = https://example.org/a.git#main",
 	} {
 		t.Run(service, func(t *testing.T) {
 			app, err := project(t, map[string]string{
@@ -148,7 +161,7 @@ services:
 		t.Fatal(err)
 	}
 	wantKeys(t, app, "Web", "start-after = Mail, Queue\nbuild.context.assets = component:Assets\nbuild.after = Assets, Base")
-	wantKeys(t, app, "Migrate", "job = true\nbuild.after = Assets")
+	wantKeys(t, app, "Migrate", "job = true\nimage = assets\nbuild.after")
 	wantKeys(t, app, "Base", "image = shop-base")
 	wantKeys(t, app, "Queue", "aliases = mq")
 	if graph := app.text("graph/main.graph"); !strings.Contains(graph, "imports: Db.ip, Mail.ip (optional), Migrate.ip, Queue.ip;") {
@@ -162,12 +175,16 @@ services:
 // Paths start at the root, wherever their file is, and files merge as in Compose.
 func TestSeveralFiles(t *testing.T) {
 	files := map[string]string{
-		"compose.yaml":          "include: [db/compose.yaml]\nservices:\n  web: {extends: {file: base/web.yaml, service: web}, ports: ['80:80']}\n",
-		"compose.override.yaml": "services:\n  web: {ports: ['80:80', '81:81'], volumes: ['./other:/app'], environment: [A=2]}\n",
-		"compose.prod.yaml":     "services:\n  web: {ports: !override ['90:80'], environment: {A: 3}}\n",
-		"base/web.yaml":         "services:\n  web: {build: '${SRC:-src}', volumes: ['.:/app'], environment: {A: 1}}\n",
-		"db/compose.yaml":       "services:\n  db: {image: x, volumes: ['./${D:-data}:/d', '${ABS:-/srv}:/e'], environment: [OWN]}\n",
-		"db/.env":               "OWN=hunter2\n",
+		"compose.yaml": "" +
+			"include: [db/compose.yaml]\nservices:\n  web: {extends: {file: base/web.yaml, service: web}, ports: ['80:80']}\n",
+		"compose.override.yaml": "" +
+			"services:\n  web: {ports: ['80:80', '81:81'], volumes: ['./other:/app'], environment: [A=2]}\n",
+		"compose.prod.yaml": "services:\n  web: {ports: !override ['90:80'], environment: {A: 3}}\n",
+		"base/web.yaml": "" +
+			"services:\n  web: {build: '${SRC:-src}', volumes: ['.:/app'], environment: {A: 1}}\n",
+		"db/compose.yaml": "" +
+			"services:\n  db: {image: x, volumes: ['./${D:-data}:/d', '${ABS:-/srv}:/e'], environment: [OWN]}\n",
+		"db/.env": "OWN=hunter2\n",
 	}
 	app, err := project(t, files, Source{})
 	if err != nil {
@@ -235,15 +252,27 @@ secrets: {key: {external: true}}
 
 func TestWhatComposeRefusesIsRefused(t *testing.T) {
 	for service, want := range map[string]string{
-		"healthcheck:\n      start_interval: 1s": "compose.yaml:5: service web: healthcheck.start_interval requires",
-		"restart: sometimes":                     "compose.yaml:4: service web: restart must be",
-		"volumes: ['data:/data']":                "undefined volume data",
-		"mem_limit: $SIZE":                       "neither .env nor the shell gives a value to SIZE",
-		"command: 'echo ${'":                     "compose.yaml:4: service web, command",
+		"healthcheck:\n      start_interval: 1s": "" +
+			"compose.yaml:5: service web: healthcheck.start_interval requires",
+		"restart: sometimes":      "compose.yaml:4: service web: restart must be",
+		"volumes: ['data:/data']": "undefined volume data",
+		"mem_limit: $SIZE":        "neither .env nor the shell gives a value to SIZE",
+		"command: 'echo ${'":      "compose.yaml:4: service web, command",
 	} {
 		_, err := read(t, "services:\n  web:\n    image: x\n    "+service+"\n")
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", service, err, want)
 		}
+	}
+}
+
+func TestAProviderIsLeftOut(t *testing.T) {
+	app, err := read(t, "services:\n  web: {image: x, depends_on: [db]}\n  db:\n    provider: {type: cloud}\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantKeys(t, app, "Web", "start-after")
+	if len(app.Services) != 1 || !strings.Contains(report(app), "compose.yaml:4: provider: the service is left out") {
+		t.Errorf("%v\n%s", app.Services, report(app))
 	}
 }

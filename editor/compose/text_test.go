@@ -15,7 +15,8 @@ import (
 // Compose files in the encodings and line ends of Windows and old Macs result in the same application.
 func TestFilesAsTheyAreSaved(t *testing.T) {
 	clean := map[string]string{
-		"compose.yaml":     "# Café à l’étage\nname: shop\ninclude: [sub/compose.yaml]\nservices:\n  web:\n    image: example/web:${TAG}\n    env_file: web.env\n    environment: {COLOUR: été}\n    scale: ${TAG}\n",
+		"compose.yaml": "# Café à l’étage\nname: shop\ninclude: [sub/compose.yaml]\nservices:\n  web:\n" +
+			"    image: example/web:${TAG}\n    env_file: web.env\n    environment: {COLOUR: été}\n    scale: ${TAG}\n",
 		".env":             "# été\nTAG=2\n",
 		"sub/compose.yaml": "# été\nservices:\n  cache:\n    image: example/cache:1\n",
 	}

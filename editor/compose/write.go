@@ -18,7 +18,8 @@ import (
 
 const (
 	descriptorText = "name = %s\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n"
-	targetText     = "# The machines are containers of the engine on this host.\nid = %s\nname = Containers\nhandler = docker\n"
+	targetText     = "# The machines are containers of the engine on this host.\n" +
+		"id = %s\nname = Containers\nhandler = docker\n"
 )
 
 func (c *conversion) file(name, text string) {
@@ -91,7 +92,7 @@ var projectName = regexp.MustCompile(`\$(\$|` + projectVariable + `\b|\{` + proj
 func (c *conversion) recipe(s *service) string {
 	var b strings.Builder
 	for _, key := range s.order {
-		b.WriteString(Property(key, projectName.ReplaceAllStringFunc(s.keys[key], func(match string) string {
+		b.WriteString(property(key, projectName.ReplaceAllStringFunc(s.keys[key], func(match string) string {
 			if match == "$$" {
 				return match
 			}
@@ -101,8 +102,8 @@ func (c *conversion) recipe(s *service) string {
 	return b.String()
 }
 
-// Property returns the line of a property. It does not end with a blank, which editors would remove.
-func Property(key, value string) string {
+// property returns the line of a property. It does not end with a blank, which editors would remove.
+func property(key, value string) string {
 	line := strings.TrimSuffix(javaprops.Encode(key, value, ""), "\n")
 	if line, blank := strings.CutSuffix(line, " "); blank && value == "" {
 		return line + "\n"

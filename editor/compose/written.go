@@ -26,8 +26,9 @@ var (
 		cap_add.[] group_add.[] security_opt.[] tmpfs tmpfs.[] dns dns.[] dns_search dns_search.[] dns_opt.[]`)
 	writtenAssignments = strings.Fields("environment.[] labels.[] build.args.[]")
 	writtenLines       = strings.Fields("command entrypoint")
-	writtenPaths       = strings.Fields("build build.context build.additional_contexts.* env_file env_file.[] env_file.[].path")
-	writtenOthers      = strings.Fields("ports.[] volumes.[] volumes.[].source")
+	writtenPaths       = strings.Fields(`build build.context build.additional_contexts.*
+		env_file env_file.[] env_file.[].path`)
+	writtenOthers = strings.Fields("ports.[] volumes.[] volumes.[].source")
 )
 
 // keepsVariables reports whether the variables of a key of a service stay as written.

@@ -71,6 +71,15 @@ func ModelOf(dir string) string {
 	return dir
 }
 
+// RootOf returns the project that has a folder as its model; "" if the folder is no such model.
+func RootOf(model string) string {
+	abs, err := filepath.Abs(model)
+	if err != nil || filepath.Base(abs) != ModelFolder || ModelOf(filepath.Dir(abs)) != abs {
+		return ""
+	}
+	return filepath.Join(model, "..")
+}
+
 // ProjectOf returns the folder of the build project around an application (MOD-11), or the folder of the application.
 // The descriptor may use values that only the build project defines. The root of a project stands for its model, see
 // ModelOf.

@@ -1,6 +1,7 @@
 package workspace
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -184,5 +185,26 @@ func TestApplicationsChangeAtTheSameTime(t *testing.T) {
 	}
 	if _, err := os.Stat(lobby.Dir()); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// The root of a project stands for its model, whatever folders it has of its own.
+func TestTheModelOfAProjectIsFound(t *testing.T) {
+	root := t.TempDir()
+	model := filepath.Join(root, ModelFolder)
+	if ModelOf(root) != root || RootOf(model) != "" {
+		t.Error("a project without a model has one")
+	}
+	for _, name := range []string{"roboconf/descriptor/application.properties", "graph/own.graph"} {
+		file := filepath.Join(root, filepath.FromSlash(name))
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o777), os.WriteFile(file, nil, 0o666)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := Discover(root); err != nil || !slices.Equal(got, []string{model}) {
+			t.Errorf("with %s: found %q %v", name, got, err)
+		}
+	}
+	if ProjectOf(root) != model || ProjectOf(model) != model || RootOf(model) != root {
+		t.Errorf("got %s, %s and %s", ProjectOf(root), ProjectOf(model), RootOf(model))
 	}
 }

@@ -103,15 +103,6 @@ type Plan struct {
 // Change is the change of a file. An empty text stands for a file that does not exist.
 type Change struct{ Name, Before, After string }
 
-// RootOf returns the project that has a folder as its model; "" if the folder is no such model.
-func RootOf(model string) string {
-	abs, err := filepath.Abs(model)
-	if err != nil || filepath.Base(abs) != workspace.ModelFolder || workspace.ModelOf(filepath.Dir(abs)) != abs {
-		return ""
-	}
-	return filepath.Join(model, "..")
-}
-
 // PlanInit converts the files of a project, and merges the result with the model that it has. It writes nothing.
 func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	if info, err := os.Stat(root); err != nil {
@@ -176,8 +167,11 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	return b, nil
 }
 
+// lookup returns a variable of the shell.
+type lookup = func(name string) (string, bool)
+
 // convert reads the files of the project.
-func (b baseline) convert(ctx context.Context, root string, env func(string) (string, bool)) (*compose.Application, error) {
+func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
 	names := b.From
 	if len(names) == 0 {
 		names = []string{compose.Find(root)}
@@ -208,7 +202,7 @@ func nothingToConvert(root string) error {
 	}
 	advice := "write a Dockerfile for your program, or start from a sample with: roboconf new NAME"
 	if _, err := os.Stat(filepath.Join(root, packages.Procfile)); err == nil {
-		advice = "write a Dockerfile for your program, or run the lines of its Procfile with: roboconf new . && roboconf add app"
+		advice = "write a Dockerfile, or run the lines of its Procfile with: roboconf new . && roboconf add app"
 	}
 	if len(candidates) > 0 {
 		advice = "choose one with --from: " + strings.Join(candidates[:min(len(candidates), mostCandidates)], ", ")
@@ -266,10 +260,11 @@ func replace(file, text string) error {
 	return atomicfile.Write(file, []byte(text), 0o644)
 }
 
-// Outdated returns why a model that init wrote no longer matches its project; "" if it does, or if init did not write it.
-func Outdated(ctx context.Context, model string, env func(string) (string, bool)) string {
+// Outdated returns why a model that init wrote no longer matches its project; "" if it does, and for other
+// models.
+func Outdated(ctx context.Context, model string, env lookup) string {
 	b, err := readBaseline(model)
-	root := RootOf(model)
+	root := workspace.RootOf(model)
 	if err != nil || root == "" || len(b.From) == 0 && compose.Find(root) == "" { // the model may have replaced them
 		return ""
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -38,7 +39,7 @@ func (p *Plan) merge(before, now map[string]string) error {
 			p.Changes = append(p.Changes, Change{name, own, merged})
 		}
 		for _, conflict := range conflicts {
-			p.Conflicts = append(p.Conflicts, file+": "+conflict)
+			p.Conflicts = append(p.Conflicts, workspace.ModelFolder+"/"+name+": "+conflict)
 		}
 	}
 	return nil
@@ -99,10 +100,9 @@ var splitters = map[string]func(text string) map[string]part{
 
 func splitProperties(text string) map[string]part {
 	parts := map[string]part{}
-	for _, e := range properties.Parse(text).Entries {
-		end := max(e.KeySpan.End, e.Separator.End, e.ValueSpan.End)
-		end = min(end+len(strings.SplitN(text[end:], "\n", 2)[0])+1, len(text))
-		parts[e.Key] = part{"=" + e.Value, strings.LastIndexByte(text[:e.KeySpan.Start], '\n') + 1, end}
+	f := properties.Parse(text)
+	for _, e := range f.Entries {
+		parts[e.Key] = part{"=" + f.Exact(e), f.LineOf(e).Start, f.LineOf(e).End}
 	}
 	return parts
 }

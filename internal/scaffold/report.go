@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/editor/workspace"
 )
 
 // Summary returns the lines that describe a conversion: its services, their mounts, and the findings.
@@ -96,7 +97,7 @@ func readme(app *compose.Application) string {
 func (p *Plan) Report() []string {
 	lines := Summary(p.App)
 	for _, c := range p.Changes {
-		name := filepath.Join(p.Model, filepath.FromSlash(c.Name))
+		name := workspace.ModelFolder + "/" + c.Name
 		unified := strings.ReplaceAll(text.Unified(c.Before, c.After), "\r", "")
 		lines = append(lines, "--- "+name, "+++ "+name)
 		lines = append(lines, strings.Split(strings.TrimSuffix(unified, "\n"), "\n")...)

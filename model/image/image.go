@@ -102,9 +102,17 @@ func SpecOf(file string, v *properties.Values) *Spec {
 		line, counted = line+strings.Count(text[counted:e.KeySpan.Start], "\n"), e.KeySpan.Start
 		if !v.Wrong(e.Key) {
 			s.Values[e.Key], s.Lines[e.Key] = v.Valid(e.Key), line
+			if isData(e.Key) {
+				s.Values[e.Key] = v.File.Exact(e)
+			}
 		}
 	}
 	return s
+}
+
+// isData reports whether the value of a key reaches the program as it is, so that its last line end counts.
+func isData(key string) bool {
+	return strings.HasPrefix(key, KeyEnv) || strings.HasPrefix(key, KeyFile) || strings.HasPrefix(key, KeyBuildArg)
 }
 
 // Family returns the values of the keys with a prefix, such as KeyEnv, by the rest of their key.

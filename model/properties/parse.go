@@ -69,6 +69,14 @@ func (r *reader) entry() (e Entry) {
 	return e
 }
 
+// Exact returns the value of an entry with the blanks and line ends that are escaped at its end.
+func (f *File) Exact(e Entry) string {
+	r := reader{text: relaid(e.rest.Of(f.text)), file: &File{}}
+	value := r.read(func(byte) bool { return false })
+	value.plain()
+	return value.text()
+}
+
 // decoded is text without escapes, with the place of each of its bytes. While there are no escapes, only the start and
 // the end are stored.
 type decoded struct {

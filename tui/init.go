@@ -1,0 +1,110 @@
+package tui
+
+import (
+	"context"
+	"errors"
+
+	tea "charm.land/bubbletea/v2"
+
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/sanitize"
+)
+
+// Projects creates the model of a project from its Compose file or Dockerfile, as roboconf init does.
+type Projects struct {
+	// Offered is the folder of a project without a model, for which one is offered at the start; "" for none.
+	Offered string
+	// LacksModel reports whether a folder has such a file, and no model.
+	LacksModel func(dir string) bool
+	// Plan returns what would be written for a project, or for the one that has this folder as its model.
+	Plan func(ctx context.Context, dir string) (InitPlan, error)
+}
+
+// InitPlan is what roboconf init would write.
+type InitPlan struct {
+	// Root is the folder of the project. New reports whether it has no model yet, Changed whether that would change.
+	Root         string
+	New, Changed bool
+	// Report has the services, the findings and the difference.
+	Report []string
+	Apply  func() error
+}
+
+// initActions returns the action that creates or updates the model of a project.
+func (ap *applications) initActions() []pane.Action {
+	const title = "Init: create or update the model from a Compose file or Dockerfile"
+	off := pane.First(ap.initOff(), ap.dirtyOff(), ap.runs.jobs.busy())
+	return []pane.Action{act("app.init", "", title, off, ap.askInit)}
+}
+
+// initOff explains why no project can be converted; "" if one can.
+func (ap *applications) initOff() string {
+	if ap.cfg.Projects == nil {
+		return "this is not possible here"
+	}
+	return ""
+}
+
+// askInit asks for the folder of a project, unless the open application is the model of one.
+func (ap *applications) askInit() {
+	if ap.ws != nil && ap.welcome == nil && workspace.RootOf(ap.ws.Dir()) != "" {
+		ap.offerInit(ap.ws.Dir())
+		return
+	}
+	ap.do(pane.Ask{
+		Title: "Init a project", Hint: "the folder with its Compose file or Dockerfile", Text: ".",
+		Then: func(dir string) []pane.Intent { ap.offerInit(ap.expand(dir)); return nil },
+	})
+}
+
+// offerInit converts a project outside of the loop, shows the result, and asks before it writes.
+func (ap *applications) offerInit(dir string) {
+	plan := ap.cfg.Projects.Plan
+	ap.later(func() tea.Msg {
+		p, err := plan(context.Background(), dir)
+		lines := make([]string, len(p.Report))
+		for i, line := range p.Report {
+			lines[i] = sanitize.Plain(line)
+		}
+		title := "Update the model, and keep your edits?"
+		if p.New {
+			title = "Create the model of this project in roboconf/?"
+		} else if !p.Changed {
+			title = "The model needs no change. Go on?"
+		}
+		return outcome(func() {
+			if err != nil {
+				ap.opened(nil, errors.New(sanitize.Plain(err.Error())))
+				return
+			}
+			ap.do(pane.Confirm{
+				Title: title, Lines: lines, Yes: true, Then: func() []pane.Intent { ap.applyInit(p); return nil },
+			})
+		})
+	})
+}
+
+// applyInit writes a model. It reads the open one again, and opens any other.
+func (ap *applications) applyInit(p InitPlan) {
+	done := func() { ap.ran("wrote the model", "init", p.Root) }
+	if ap.ws != nil && ap.welcome == nil && workspace.RootOf(ap.ws.Dir()) == p.Root {
+		ap.writeFiles("writing the model", func(context.Context) error { return p.Apply() }, func() {
+			done()
+			ap.message = pane.Tell{Text: "wrote the model"}
+		})
+		return
+	}
+	group := ap.cfg.Group
+	ap.later(func() tea.Msg {
+		if err := p.Apply(); err != nil {
+			return outcome(func() { ap.opened(nil, err) })
+		}
+		ws, err := group.Add(workspace.ModelOf(p.Root))
+		return outcome(func() {
+			done()
+			ap.message = pane.Tell{Text: "wrote the model; ^K r runs it"}
+			ap.opened(ws, err)
+		})
+	})
+}
