@@ -8,18 +8,19 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/daemon"
 )
 
-var reference = regexp.MustCompile(`\$\{(secret|env|file|exec):([^}]*)\}`)
+var reference = regexp.MustCompile(`\$\{(secret|env|file|exec|sealed):([^}]*)\}`)
 
 // Resolve replaces references in a text by their values (TG-160): ${secret:NAME}, whose value comes from the function
-// value, ${env:NAME}, ${file:PATH} and ${exec:COMMAND}. Call it as late as possible, and never print or store the
-// result (TG-161). found contains the secret values, so that the caller can mask them in other output. A nil function
-// means that there is no store of secrets.
+// value, ${env:NAME}, ${file:PATH}, ${exec:COMMAND}, and the results of Store.Seal. Call it as late as possible, and
+// never print or store the result (TG-161). found contains the secret values, so that the caller can mask them in other
+// output. A nil function means that there is no store of secrets.
 func Resolve(text string, value func(name string) (string, error)) (out string, found []string, err error) {
 	var problem error
 	out = reference.ReplaceAllStringFunc(text, func(tag string) string {
@@ -43,18 +44,30 @@ const (
 	Variable = "env"
 	File     = "file"
 	Command  = "exec"
+	Sealed   = "sealed" // it has its value, so it reads nothing of a host that the user would have to allow
 )
 
 // Reference is a reference that Resolve would replace.
 type Reference struct {
-	Kind string // Kept, Variable, File or Command
-	Name string // of the secret or the variable; the path; the command
+	Kind string // Kept, Variable, File, Command or Sealed
+	Name string // of the secret, the variable or the key; the path; the command
+}
+
+// Stored reports whether Name is that of a secret in the store.
+func (r Reference) Stored() bool { return r.Kind == Kept || r.Kind == Sealed && IsSealingKey(r.Name) }
+
+// HostReferences returns the References that read or run something on a host, which its user must allow.
+func HostReferences(text string) []Reference {
+	return slices.DeleteFunc(References(text), func(r Reference) bool { return r.Kind == Sealed })
 }
 
 // References returns the references in a text, in order. It does not resolve them.
 func References(text string) []Reference {
 	var list []Reference
 	for _, parts := range reference.FindAllStringSubmatch(text, -1) {
+		if parts[1] == Sealed {
+			parts[2], _, _ = strings.Cut(parts[2], ":")
+		}
 		list = append(list, Reference{parts[1], parts[2]})
 	}
 	return list
@@ -71,6 +84,8 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 		return read(daemon.Path(name))
 	case Command:
 		return output(name)
+	case Sealed:
+		return unseal(name, value)
 	}
 	if value == nil {
 		return "", fmt.Errorf("secrets such as %q are not available here; use ${env:NAME} or ${file:PATH}", name)

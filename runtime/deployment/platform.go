@@ -347,10 +347,17 @@ func secretsOf(p platform.Provider, t *template.Template, inValues []model.Secre
 		names[u.Ref.Name] = true
 	}
 	for m := range platform.Machines(t.App) {
+		for _, value := range m.Properties {
+			for _, r := range secret.References(value) {
+				if r.Kind == secret.Sealed && r.Stored() {
+					names[r.Name] = true
+				}
+			}
+		}
 		m.Properties = template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties()
 		for _, value := range p.Properties(m, nil) {
 			for _, r := range secret.References(value) {
-				if r.Kind == secret.Kept {
+				if r.Stored() {
 					names[r.Name] = true
 				}
 			}

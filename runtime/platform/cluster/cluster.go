@@ -142,7 +142,7 @@ func (p *provider) Uses(properties map[string]string, where func(key string) str
 	}
 	for name, value := range platform.Variables(properties, p.Recipes) {
 		key := platform.VariablePrefix + name
-		for _, r := range secret.References(value) {
+		for _, r := range secret.HostReferences(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: key + " = " + value, Where: where(key)})
 		}
 	}

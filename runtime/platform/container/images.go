@@ -96,7 +96,7 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 			continue
 		}
 		line := key + " = " + value
-		for _, r := range secret.References(value) {
+		for _, r := range secret.HostReferences(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
 		}
 		if key == model.DockerReads {

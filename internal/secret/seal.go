@@ -1,0 +1,97 @@
+package secret
+
+import (
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+)
+
+// sealingPrefix begins the names of the secrets that are keys of sealed values.
+const sealingPrefix = "sealing-key-"
+
+// IsSealingKey reports whether a name is that of a key of sealed values. Such a key opens nothing else, so a manager
+// gets it without a question.
+func IsSealingKey(name string) bool {
+	return strings.HasPrefix(name, sealingPrefix) && check(name) == nil
+}
+
+// Seal returns a reference that Resolve replaces with a value: ${sealed:KEY:CIPHERTEXT}. KEY names a secret of the
+// store, which is created if it is missing. Equal values give equal references, so that a plan sees what has changed.
+func (s Store) Seal(value string) (string, error) {
+	name, key, err := s.sealingKey()
+	if err != nil {
+		return "", fmt.Errorf("seal a value: %w", err)
+	}
+	box, err := sealingCipher(key)
+	if err != nil {
+		return "", fmt.Errorf("seal a value: %w", err)
+	}
+	// The nonce is a MAC of the value, as in SIV (RFC 5297), so only equal values share one.
+	nonce := derive(derive([]byte(key), "nonce"), value)[:box.NonceSize()]
+	sealed := append(nonce, box.Seal(nil, nonce, []byte(value), []byte(name))...)
+	return "${" + Sealed + ":" + name + ":" + base64.RawURLEncoding.EncodeToString(sealed) + "}", nil
+}
+
+// sealingKey returns the key of this user. It is derived from the random key of the store, so that processes agree on it
+// without a lock, and so that the keys of several users have different names on the host of a manager.
+func (s Store) sealingKey() (name, key string, err error) {
+	own, err := os.ReadFile(s.Key)
+	if errors.Is(err, fs.ErrNotExist) {
+		own, err = s.draw()
+	}
+	if err != nil {
+		return "", "", err
+	}
+	name = sealingPrefix + hex.EncodeToString(derive(own, "name of the sealing key")[:6])
+	key = hex.EncodeToString(derive(own, "sealing key"))
+	if stored, _ := s.Value(name); stored != key {
+		err = s.Set(name, key)
+	}
+	return name, key, err
+}
+
+func derive(key []byte, purpose string) []byte {
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(purpose))
+	return mac.Sum(nil)
+}
+
+func sealingCipher(key string) (cipher.AEAD, error) {
+	block, err := aes.NewCipher(derive([]byte(key), "cipher"))
+	if err != nil {
+		return nil, err
+	}
+	return cipher.NewGCM(block)
+}
+
+// unseal returns the value of KEY:CIPHERTEXT.
+func unseal(text string, value func(name string) (string, error)) (string, error) {
+	name, encoded, _ := strings.Cut(text, ":")
+	if !IsSealingKey(name) || value == nil {
+		return "", fmt.Errorf("open a sealed value: %q is no key that is available here", name)
+	}
+	key, err := value(name)
+	if errors.Is(err, ErrNone) {
+		return "", fmt.Errorf("open a sealed value: its key %s: %w; roboconf up or push stores it again", name, ErrNone)
+	} else if err != nil {
+		return "", fmt.Errorf("open a sealed value: %w", err)
+	}
+	box, err := sealingCipher(key)
+	if err != nil {
+		return "", fmt.Errorf("open a sealed value: %w", err)
+	}
+	if sealed, err := base64.RawURLEncoding.DecodeString(encoded); err == nil && len(sealed) >= box.NonceSize() {
+		if plain, err := box.Open(nil, sealed[:box.NonceSize()], sealed[box.NonceSize():], []byte(name)); err == nil {
+			return string(plain), nil
+		}
+	}
+	return "", fmt.Errorf("open a sealed value: it is damaged, or its key %s was changed", name)
+}
