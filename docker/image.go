@@ -14,6 +14,7 @@ import (
 
 	"github.com/moby/moby/api/types/jsonstream"
 	"github.com/moby/moby/client"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/roboconf/workbench/docker/hostimage"
 )
@@ -216,17 +217,23 @@ func (i Image) allPackages() []string {
 
 // pull pulls an image and adds our tag.
 func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
+	return e.pullFor(ctx, i, nil, progress)
+}
+
+// pullFor is pull for a platform; nil for that of the engine. It uses the logins of the user.
+func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platform, progress Progress) error {
 	if i.Pull == "" {
 		return errors.New("it cannot be pulled, because no registry is known")
 	}
 	if _, told := e.pulling.LoadOrStore(i.Pull, true); !told {
 		progress.say("pulling %s", i.Pull)
 	}
+	options := client.ImagePullOptions{RegistryAuth: HostDiscovery().registryAuth(ctx, i.Pull), Platforms: platform}
 	heard, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	silence := time.AfterFunc(RegistryIdleTimeout, func() { cancel(fmt.Errorf("the registry sent nothing for %s", RegistryIdleTimeout)) })
 	defer silence.Stop()
-	got, err := e.api.ImagePull(heard, i.Pull, client.ImagePullOptions{})
+	got, err := e.api.ImagePull(heard, i.Pull, options)
 	if err == nil {
 		err = pulled(got.JSONMessages(heard), func() { silence.Reset(RegistryIdleTimeout) },
 			func(text string) { progress.say("pulling %s: %s", i.Pull, text) })
@@ -237,7 +244,9 @@ func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
 	if err != nil {
 		return fmt.Errorf("pull %s: %w", i.Pull, err)
 	}
-	e.pulling.Delete(i.Pull)
+	if e.pulling.Delete(i.Pull); i.Pull == i.Tag { // a name with a digest cannot be a tag
+		return nil
+	}
 	if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: i.Pull, Target: i.Tag}); err != nil {
 		return fmt.Errorf("tag %s as %s: %w", i.Pull, i.Tag, err)
 	}

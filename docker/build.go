@@ -1,0 +1,212 @@
+package docker
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+)
+
+// Build describes the build of a Dockerfile.
+type Build struct {
+	// Context is an absolute folder, or an address that the builder fetches. Then Dockerfile is relative to it.
+	Context, Dockerfile string
+	// Hidden is a folder that the Dockerfile does not see; "" for none.
+	Hidden                    string
+	Target, Network, Platform string
+	Args                      map[string]string
+	Secrets                   map[string]BuildSecret
+	Contexts                  map[string]string // the values of --build-context
+}
+
+// BuildSecret is a file, or else a value.
+type BuildSecret struct{ File, Value string }
+
+// BuildError is a build that the builder began and did not finish.
+type BuildError struct {
+	Line   int      // of the Dockerfile; 0 if it is not known
+	Reason string   // one sentence
+	Output []string // the last lines
+}
+
+func (e *BuildError) Error() string {
+	return strings.Join(append([]string{e.Reason}, e.Output...), "\n  | ")
+}
+
+// builderKind is the program that builds.
+type builderKind uint8
+
+const (
+	engineAPI builderKind = iota // the classic builder
+	buildx
+	oldClient // a docker command before 23, which has its own client of BuildKit
+	podman
+)
+
+const buildxAdvice = "install the docker command with buildx: the package docker-buildx or docker-buildx-plugin"
+
+// Builder builds Dockerfiles on an engine. Its methods may be called from any goroutine.
+type Builder struct {
+	*Engine
+	found sync.Once
+	kind  builderKind
+}
+
+// Build builds an image, gives it the tags for its id, and returns that id. An unchanged build has the same id.
+func (b *Builder) Build(ctx context.Context, q Build, tags func(id string) []string, progress Progress) (string, error) {
+	b.found.Do(func() { b.kind = b.findBuilder(ctx) })
+	var files *dockerfile.Context
+	var err error
+	if filepath.IsAbs(q.Context) {
+		if files, err = dockerfile.Open(q.Context, q.Dockerfile, q.Hidden); err != nil {
+			return "", err
+		}
+	}
+	// The file of --iidfile is of no use, because with the containerd store its digest is not the id of the image.
+	draft := "roboconf/building:" + strings.ToLower(rand.Text())
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
+		defer cancel()
+		_, _ = b.api.ImageRemove(ctx, draft, client.ImageRemoveOptions{}) // a failed build has no such tag
+	}()
+	log := newBuildLog(files, progress)
+	if b.kind == engineAPI {
+		err = b.buildByAPI(ctx, q, files, draft, log)
+	} else {
+		err = b.buildByCommand(ctx, q, files, draft, log)
+	}
+	if err != nil {
+		return "", err
+	}
+	built, err := b.api.ImageInspect(ctx, draft)
+	if err != nil {
+		return "", fmt.Errorf("inspect the image that was built: %w", err)
+	}
+	for _, tag := range tags(built.ID) {
+		if _, err := b.api.ImageTag(ctx, client.ImageTagOptions{Source: built.ID, Target: tag}); err != nil {
+			return "", fmt.Errorf("tag the image as %s: %w", tag, shorten(err))
+		}
+	}
+	return built.ID, nil
+}
+
+// clientVersion matches the major version in the output of docker --version.
+var clientVersion = regexp.MustCompile(`(\d+)\.\d+`)
+
+// findBuilder returns the best builder of this host for the engine.
+func (b *Builder) findBuilder(ctx context.Context) builderKind {
+	if _, err := exec.LookPath("podman"); b.isPodman(ctx) {
+		if err == nil {
+			return podman
+		}
+		return engineAPI // Podman has no BuildKit
+	}
+	if exec.CommandContext(ctx, "docker", "buildx", "version").Run() == nil {
+		return buildx
+	}
+	text, _ := exec.CommandContext(ctx, "docker", "--version").Output() // empty without that command
+	if found := clientVersion.FindSubmatch(text); found != nil {
+		if major, _ := strconv.Atoi(string(found[1])); major >= 19 && major < 23 { // Docker Engine 23.0 release notes
+			return oldClient
+		}
+	}
+	return engineAPI
+}
+
+// isPodman reports whether the engine is Podman, which lists itself among its components (its API, GET /version).
+func (e *Engine) isPodman(ctx context.Context) bool {
+	version, _ := e.api.ServerVersion(ctx, client.ServerVersionOptions{}) // the next request reports an error
+	for _, c := range version.Components {
+		if c.Name == "Podman Engine" {
+			return true
+		}
+	}
+	return false
+}
+
+// interruptGrace is how long a builder may take to cancel its build.
+const interruptGrace = 5 * time.Second
+
+func (b *Builder) buildByCommand(ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog) error {
+	if b.kind == oldClient && len(q.Contexts) > 0 {
+		return errors.New("this docker command has no further build contexts; " + buildxAdvice)
+	}
+	if files != nil && files.Extended { // an ignore file beside a Dockerfile replaces that of the context
+		dir, err := os.MkdirTemp("", "roboconf-build-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+		q.Dockerfile = filepath.Join(dir, filepath.Base(q.Dockerfile))
+		err = errors.Join(os.WriteFile(q.Dockerfile, []byte(files.Text), 0o600),
+			os.WriteFile(q.Dockerfile+dockerfile.IgnoreSuffix, []byte(files.Ignore), 0o600))
+		if err != nil {
+			return err
+		}
+	}
+	words, env := buildCommand(b.kind, b.host, q, tag)
+	if b.kind == podman && files != nil && files.Extended {
+		words = append(words, "--ignorefile="+q.Dockerfile+dockerfile.IgnoreSuffix)
+	}
+	cmd := exec.CommandContext(ctx, words[0], append(words[1:], "--", q.Context)...)
+	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = append(os.Environ(), env...), log, log, interruptGrace
+	interruptAll(cmd)
+	err := log.during(cmd.Run)
+	if _, ran := errors.AsType[*exec.ExitError](err); ran {
+		return log.failure()
+	}
+	return err
+}
+
+// buildCommand returns the command of a build without its context, and the variables that it needs.
+func buildCommand(kind builderKind, host string, q Build, tag string) (words, env []string) {
+	// Attestations have the time of the build, so the id would change (Docker's manual, "Build variables").
+	env = []string{"DOCKER_HOST=" + host, "DOCKER_CONTEXT=", "DOCKER_BUILDKIT=1", "BUILDX_NO_DEFAULT_ATTESTATIONS=1"}
+	switch kind {
+	case buildx: // the builder "default" is that of the engine, which docker build uses too
+		words = []string{"docker", "buildx", "build", "--builder=default", "--progress=plain"}
+	case podman: // the format of OCI has no HEALTHCHECK (podman-build(1))
+		words = []string{"podman", "--url=" + host, "build", "--format=docker", "--layers"}
+	default:
+		words = []string{"docker", "build", "--progress=plain"}
+	}
+	for _, flag := range [][2]string{
+		{"tag", tag}, {"file", q.Dockerfile}, {"target", q.Target}, {"network", q.Network}, {"platform", q.Platform},
+	} {
+		if flag[1] != "" {
+			words = append(words, "--"+flag[0]+"="+flag[1])
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(q.Args)) {
+		words = append(words, "--build-arg="+name+"="+q.Args[name])
+	}
+	for _, name := range slices.Sorted(maps.Keys(q.Contexts)) {
+		words = append(words, "--build-context="+name+"="+q.Contexts[name])
+	}
+	for n, id := range slices.Sorted(maps.Keys(q.Secrets)) {
+		source := "src=" + q.Secrets[id].File
+		if q.Secrets[id].File == "" { // other users can read the arguments of a process, but not its variables
+			variable := "ROBOCONF_BUILD_SECRET_" + strconv.Itoa(n)
+			source, env = "env="+variable, append(env, variable+"="+q.Secrets[id].Value)
+		}
+		var record strings.Builder
+		_ = csv.NewWriter(&record).WriteAll([][]string{{"id=" + id, source}}) // a Builder takes everything
+		words = append(words, "--secret="+strings.TrimSuffix(record.String(), "\n"))
+	}
+	return words, env
+}

@@ -1,0 +1,69 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+)
+
+// buildByAPI builds with the classic builder. BuildKit needs a session over gRPC even to pull (moby issue 48112).
+func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog) error {
+	if len(q.Secrets)+len(q.Contexts) > 0 {
+		return errors.New("secrets and further contexts of a build need BuildKit; " + buildxAdvice)
+	}
+	o := client.ImageBuildOptions{
+		Tags: []string{tag}, Remove: true, ForceRemove: true, Target: q.Target, NetworkMode: q.Network,
+		Dockerfile: dockerfile.ArchivedName, BuildArgs: map[string]*string{}, Platforms: platformList(q.Platform),
+		AuthConfigs: HostDiscovery().baseLogins(ctx, log.file),
+	}
+	for name, value := range q.Args {
+		o.BuildArgs[name] = &value
+	}
+	var archive io.Reader
+	sent := func() error { return nil }
+	if files == nil {
+		o.RemoteContext, o.Dockerfile = q.Context, q.Dockerfile
+	} else {
+		archive, sent = archiveOf(files)
+	}
+	err := log.during(func() error {
+		got, err := b.api.ImageBuild(ctx, archive, o)
+		if err != nil {
+			return shorten(err)
+		}
+		defer got.Body.Close()
+		return answers(got.Body, func(text string) { _, _ = io.WriteString(log, text) })
+	})
+	if unread := sent(); unread != nil || err == nil {
+		return unread
+	}
+	fmt.Fprintf(log, "\n%v\n", err)
+	failed := log.failure()
+	if line := log.file.NeedsBuildKit(); line != 0 && (failed.Line == 0 || failed.Line == line) {
+		failed.Line, failed.Reason = line, "this instruction needs BuildKit; "+buildxAdvice
+	}
+	return failed
+}
+
+// archiveOf returns the archive of a context. wait ends it, and returns why a file could not be read.
+func archiveOf(files *dockerfile.Context) (_ io.Reader, wait func() error) {
+	read, write := io.Pipe()
+	written := make(chan error, 1)
+	go func() {
+		err := files.Archive(write)
+		write.CloseWithError(err)
+		written <- err
+	}()
+	return read, func() error {
+		_ = read.Close() // it never fails
+		if err := <-written; err != nil && !errors.Is(err, io.ErrClosedPipe) {
+			return fmt.Errorf("read the context %s: %w", files.Dir, err)
+		}
+		return nil
+	}
+}

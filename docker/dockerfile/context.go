@@ -1,0 +1,132 @@
+package dockerfile
+
+import (
+	"archive/tar"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/moby/patternmatcher"
+	"github.com/moby/patternmatcher/ignorefile"
+)
+
+// IgnoreSuffix follows the name of a Dockerfile in the name of its own ignore file.
+const IgnoreSuffix = ".dockerignore"
+
+// Context is a folder with a Dockerfile, which may be elsewhere.
+type Context struct {
+	Dir    string
+	Text   string // of the Dockerfile
+	Ignore string // the text of its ignore file
+	// Extended is set if Ignore has a line that the user did not write.
+	Extended bool
+
+	matcher *patternmatcher.PatternMatcher
+}
+
+// Open reads a Dockerfile with its ignore file: its own one, else that of the context (Docker's manual, "Build context").
+// hidden is a folder that is ignored too, if it is below the context. All paths are absolute.
+func Open(dir, file, hidden string) (*Context, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	ignore, err := os.ReadFile(file + IgnoreSuffix)
+	if errors.Is(err, fs.ErrNotExist) {
+		ignore, err = os.ReadFile(filepath.Join(dir, IgnoreSuffix))
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	c := &Context{Dir: dir, Text: string(text), Ignore: string(ignore)}
+	if below, err := filepath.Rel(dir, hidden); err == nil && below != "." && filepath.IsLocal(below) {
+		literal := strings.NewReplacer("[", `\[`, "*", `\*`, "?", `\?`).Replace(filepath.ToSlash(below))
+		c.Ignore, c.Extended = c.Ignore+"\n/"+literal+"\n", true
+	}
+	patterns, err := ignorefile.ReadAll(strings.NewReader(c.Ignore))
+	if err == nil {
+		c.matcher, err = patternmatcher.New(patterns)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the %s of %s: %w", IgnoreSuffix, dir, err)
+	}
+	return c, nil
+}
+
+// Ignores reports whether a builder does not get a path of the context.
+func (c *Context) Ignores(name string) bool {
+	ignored, _ := c.matcher.MatchesOrParentMatches(name) // Open has checked the patterns
+	return ignored
+}
+
+// Walk calls visit for a path of the context and for all below it, as far as a builder gets them.
+func (c *Context) Walk(start string, visit func(name string, d fs.DirEntry) error) error {
+	return fs.WalkDir(os.DirFS(c.Dir), start, func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case name == ".":
+			return err
+		case !c.Ignores(name) && err != nil:
+			return err
+		case !c.Ignores(name):
+			return visit(name, d)
+		case d != nil && d.IsDir() && !c.matcher.Exclusions(): // otherwise a line with ! may bring a part of it back
+			return fs.SkipDir
+		}
+		return nil
+	})
+}
+
+// ArchivedName is the name of the Dockerfile in an Archive.
+const ArchivedName = ".roboconf.Dockerfile"
+
+// Archive writes the context for the API of an engine. The engine removes the Dockerfile and the ignore file from it if
+// the latter lists them (removeDockerfile in builder/remotecontext of moby), so the image gets neither.
+func (c *Context) Archive(to io.Writer) error {
+	archive := tar.NewWriter(to)
+	err := c.Walk(".", func(name string, d fs.DirEntry) error {
+		if name == IgnoreSuffix || d.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0 {
+			return nil
+		}
+		return c.add(archive, name, d)
+	})
+	for _, f := range [][2]string{{ArchivedName, c.Text}, {IgnoreSuffix, IgnoreSuffix + "\n" + ArchivedName + "\n"}} {
+		if err == nil {
+			err = archive.WriteHeader(&tar.Header{Name: f[0], Mode: 0o644, Size: int64(len(f[1]))})
+		}
+		if err == nil {
+			_, err = io.WriteString(archive, f[1])
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return archive.Close()
+}
+
+func (c *Context) add(archive *tar.Writer, name string, d fs.DirEntry) error {
+	file := filepath.Join(c.Dir, name)
+	info, err := d.Info()
+	if err != nil {
+		return err
+	}
+	link, _ := os.Readlink(file) // "" for other files
+	header, err := tar.FileInfoHeader(info, link)
+	if err != nil {
+		return err
+	}
+	header.Name, header.Uid, header.Gid, header.Uname, header.Gname = name, 0, 0, "", ""
+	if err := archive.WriteHeader(header); err != nil || !info.Mode().IsRegular() {
+		return err
+	}
+	content, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	_, err = io.CopyN(archive, content, header.Size)
+	return err
+}

@@ -1,0 +1,134 @@
+package docker
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/distribution/reference"
+	"github.com/moby/moby/client"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
+)
+
+// ImageConfig is what an image says about its containers.
+type ImageConfig struct {
+	ID                          string
+	Entrypoint, Cmd, Env, Shell []string
+	User, Dir, StopSignal       string
+	Exposed                     []string // such as 80/tcp; sorted
+	Volumes                     []string // sorted
+	Health                      HealthCheck
+}
+
+// HealthCheck is the HEALTHCHECK of an image. Zero values stand for the defaults.
+type HealthCheck struct {
+	Test                                          []string // empty, or NONE, CMD or CMD-SHELL with their arguments
+	Interval, Timeout, StartPeriod, StartInterval time.Duration
+	Retries                                       int
+}
+
+// CheckName returns an error if a text is not the name of an image.
+func CheckName(name string) error {
+	_, err := reference.ParseNormalizedNamed(name)
+	return err
+}
+
+// FamiliarName returns the name of an image as the docker command shows it, with its tag.
+func FamiliarName(name string) string {
+	named, err := reference.ParseNormalizedNamed(name)
+	if err != nil {
+		return name
+	}
+	return reference.FamiliarString(reference.TagNameOnly(named))
+}
+
+// Config returns the configuration of an image of the engine.
+func (e *Engine) Config(ctx context.Context, name string) (ImageConfig, error) {
+	found, err := e.api.ImageInspect(ctx, name)
+	if err != nil {
+		return ImageConfig{}, fmt.Errorf("inspect the image %s: %w", name, shorten(err))
+	}
+	config := ImageConfig{ID: found.ID}
+	if c := found.Config; c != nil {
+		config.Entrypoint, config.Cmd, config.Env, config.Shell = c.Entrypoint, c.Cmd, c.Env, c.Shell
+		config.User, config.Dir, config.StopSignal = c.User, c.WorkingDir, c.StopSignal
+		config.Exposed, config.Volumes = slices.Sorted(maps.Keys(c.ExposedPorts)), slices.Sorted(maps.Keys(c.Volumes))
+		if h := c.Healthcheck; h != nil {
+			config.Health = HealthCheck{h.Test, h.Interval, h.Timeout, h.StartPeriod, h.StartInterval, h.Retries}
+		}
+	}
+	return config, nil
+}
+
+// platformList parses OS[/ARCHITECTURE[/VARIANT]] for the API; nil for "".
+func platformList(text string) []ocispec.Platform {
+	if text == "" {
+		return nil
+	}
+	parts := append(strings.Split(strings.ToLower(text), "/"), "", "")
+	if parts[1] == "" && parts[0] != "linux" { // an architecture alone
+		parts = []string{"linux", parts[0], ""}
+	}
+	if usual, is := map[string]string{"x86_64": "amd64", "x86-64": "amd64", "aarch64": "arm64"}[parts[1]]; is {
+		parts[1] = usual // as normalizeArch of containerd/platforms
+	}
+	return []ocispec.Platform{{OS: parts[0], Architecture: parts[1], Variant: parts[2]}}
+}
+
+// Pull pulls an image, unless the engine has it for the platform, which may be "".
+func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progress) error {
+	done, err := e.alone(ctx, name)
+	if err != nil {
+		return err
+	}
+	defer done()
+	found, err := e.api.ImageInspect(ctx, name)
+	if err != nil && !absent(err) {
+		return fmt.Errorf("look for the image %s: %w", name, err)
+	}
+	wanted := platformList(platform)
+	if err == nil && (wanted == nil || wanted[0].Architecture == "" || wanted[0].Architecture == found.Architecture) {
+		return nil
+	}
+	return e.pullFor(ctx, Image{Tag: name, Pull: name}, wanted, progress)
+}
+
+// KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until a number of them is left. The engine
+// keeps an image that a container uses.
+func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
+	repository, _, _ := strings.Cut(prefix, ":")
+	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", repository)})
+	if err != nil {
+		return fmt.Errorf("list the images %s: %w", repository, err)
+	}
+	var tags []string
+	tagged := map[string]time.Time{}
+	for _, i := range found.Items {
+		for _, tag := range i.RepoTags {
+			// Podman puts a host before the name.
+			if id, is := strings.CutPrefix(FamiliarName(strings.TrimPrefix(tag, "localhost/")), prefix); is &&
+				strings.HasPrefix(i.ID, "sha256:"+id) {
+				tags, tagged[tag] = append(tags, tag), time.Unix(i.Created, 0)
+			}
+		}
+	}
+	if len(tags) <= most {
+		return nil
+	}
+	for _, tag := range tags { // an old image comes back from the cache when an edit is undone
+		if i, err := e.api.ImageInspect(ctx, tag); err == nil && i.Metadata.LastTagTime.After(tagged[tag]) {
+			tagged[tag] = i.Metadata.LastTagTime
+		}
+	}
+	slices.SortFunc(tags, func(x, y string) int { return tagged[x].Compare(tagged[y]) })
+	for _, tag := range tags[:len(tags)-most] {
+		_, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true})
+		if err != nil && !absent(err) && !conflicts(err) {
+			return fmt.Errorf("remove the image %s: %w", tag, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/distribution/reference"
+	"github.com/moby/moby/api/types/registry"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+)
+
+// hubServer is the key of Docker Hub among logins (IndexServer in the package registry of moby).
+const hubServer = "https://index.docker.io/v1/"
+
+// helperTimeout limits a credential helper, which may wait for a locked key ring.
+const helperTimeout = 30 * time.Second
+
+// loginFile is the part of config.json that has logins (docker-login(1)); auth.json of Podman has the same form.
+type loginFile struct {
+	Auths       map[string]registry.AuthConfig
+	CredsStore  string
+	CredHelpers map[string]string
+}
+
+// login returns the login for the registry of an image, as the docker command finds it, or else Podman. Without one, a
+// pull is anonymous, so a helper that fails is no error.
+func (s Discovery) login(ctx context.Context, image string) (login registry.AuthConfig, found bool) {
+	named, err := reference.ParseNormalizedNamed(image)
+	if err != nil {
+		return login, false
+	}
+	server := reference.Domain(named)
+	if server == "docker.io" {
+		server = hubServer
+	}
+	for _, name := range []string{
+		filepath.Join(cmp.Or(s.Env("DOCKER_CONFIG"), filepath.Join(s.Home, ".docker")), "config.json"),
+		cmp.Or(s.Env("REGISTRY_AUTH_FILE"), filepath.Join(s.Env("XDG_RUNTIME_DIR"), "containers/auth.json")),
+	} {
+		var file loginFile
+		name, _ = filepath.Abs(name) // "" has no logins
+		s.read(name, &file)
+		if login = file.login(ctx, server); login != (registry.AuthConfig{}) {
+			login.ServerAddress = server
+			return login, true
+		}
+	}
+	return login, false
+}
+
+func (f loginFile) login(ctx context.Context, server string) registry.AuthConfig {
+	if helper := cmp.Or(f.CredHelpers[server], f.CredsStore); helper != "" {
+		return askHelper(ctx, helper, server)
+	}
+	for _, key := range append([]string{server}, slices.Sorted(maps.Keys(f.Auths))...) {
+		if login, has := f.Auths[key]; has && registryHost(key) == registryHost(server) {
+			if pair, err := base64.StdEncoding.DecodeString(login.Auth); err == nil && login.Auth != "" {
+				login.Username, login.Password, _ = strings.Cut(string(pair), ":")
+			}
+			login.Auth = ""
+			return login
+		}
+	}
+	return registry.AuthConfig{}
+}
+
+// registryHost returns the host in the key of a login, which may be a URL.
+func registryHost(key string) string {
+	host, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(key, "https://"), "http://"), "/")
+	if host == "index.docker.io" {
+		return "docker.io"
+	}
+	return host
+}
+
+// askHelper uses the protocol of credential helpers (docker-login(1), "Credential helper protocol").
+func askHelper(ctx context.Context, helper, server string) registry.AuthConfig {
+	ctx, cancel := context.WithTimeout(ctx, helperTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "docker-credential-"+helper, "get")
+	cmd.Stdin, cmd.WaitDelay = strings.NewReader(server), time.Second
+	var answer struct{ Username, Secret string }
+	if text, err := cmd.Output(); err != nil || json.Unmarshal(text, &answer) != nil {
+		return registry.AuthConfig{}
+	}
+	if answer.Username == "<token>" {
+		return registry.AuthConfig{IdentityToken: answer.Secret}
+	}
+	return registry.AuthConfig{Username: answer.Username, Password: answer.Secret}
+}
+
+// registryAuth returns the header X-Registry-Auth for an image; "" without a login.
+func (s Discovery) registryAuth(ctx context.Context, image string) string {
+	login, found := s.login(ctx, image)
+	if !found {
+		return ""
+	}
+	text, _ := json.Marshal(login) // it has only texts
+	return base64.URLEncoding.EncodeToString(text)
+}
+
+// baseLogins returns the logins for the base images of a Dockerfile, by server.
+func (s Discovery) baseLogins(ctx context.Context, file dockerfile.File) map[string]registry.AuthConfig {
+	logins := map[string]registry.AuthConfig{}
+	for _, i := range file {
+		if i.Keyword == "FROM" && len(i.Args) > 0 {
+			if login, found := s.login(ctx, i.Args[0]); found {
+				logins[login.ServerAddress] = login
+			}
+		}
+	}
+	return logins
+}
