@@ -105,8 +105,10 @@ var mayReach = []importRule{
 		runtime/plan/...
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
-		runtime/bus runtime/target docker/hostimage docker/aptconfig model/diag internal/i18n internal/targetkeys`},
+		runtime/bus runtime/target docker/hostimage docker/aptconfig docker/dockerfile model/diag internal/i18n
+		internal/targetkeys`},
 	{"docker/aptconfig", leaf, ""},
+	{"docker/dockerfile", leaf, "github.com/moby/patternmatcher"},
 	{"docker/hostimage", leaf, ""},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
 		docker/... runtime/bus runtime/target/cluster`},
@@ -254,6 +256,8 @@ var mayReach = []importRule{
 		runtime/broker/... internal/testenv github.com/rabbitmq/amqp091-go`},
 	{"runtime/broker/brokertest", "it tests any broker", `
 		runtime/broker runtime/broker/... internal/wait github.com/rabbitmq/amqp091-go`},
+	{"runtime/build", "it runs for the user before a plan; it knows no deployment", platformTypes + engine + yaml + `
+		docker/... runtime/plugin/program`},
 	{"runtime/bus", seam, values},
 	{"runtime/bus/...", seam, values + "runtime/bus runtime/bus/... runtime/broker/... github.com/rabbitmq/amqp091-go"},
 	{"runtime/bus/amqp/amqptest", "it tests the bus on any broker", values + `

@@ -1,0 +1,173 @@
+// Package build turns the components that are images into the lock that a plan needs.
+//
+// It runs in the process of the user, because the project, the variables of the shell and the logins are there.
+package build
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// Engine has the images; docker.Builder is one.
+type Engine interface {
+	Build(ctx context.Context, b docker.Build, tags func(id string) []string, progress docker.Progress) (string, error)
+	Pull(ctx context.Context, name, platform string, progress docker.Progress) error
+	Config(ctx context.Context, name string) (docker.ImageConfig, error)
+	KeepTags(ctx context.Context, prefix string, most int) error
+}
+
+// Request describes the images of an application in an environment.
+type Request struct {
+	Template    *template.Template
+	Source      string // the absolute folder of the model
+	Project     string // the absolute folder that paths start at
+	Environment string // "" for the lab
+	// Shell returns a variable of the user.
+	Shell func(name string) (string, bool)
+	// Seal encrypts a value, see secret.Store.Seal.
+	Seal func(value string) (string, error)
+	// Allow returns an error unless builds may read these files outside of the project.
+	Allow func([]trust.Use) error
+	// Progress gets short lines, from any goroutine.
+	Progress func(string)
+}
+
+// ErrInterrupted is the error of a build whose context has ended.
+var ErrInterrupted = errors.New("the build was interrupted; nothing was changed")
+
+// Run builds or pulls the images that have an instance, and returns their lock.
+func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
+	p, err := load(q)
+	if err != nil {
+		return template.Lock{}, err
+	}
+	if uses := p.uses(); len(uses) > 0 {
+		if err := q.Allow(uses); err != nil {
+			return template.Lock{}, err
+		}
+	}
+	if err := p.getImages(ctx, e); ctx.Err() != nil {
+		return template.Lock{}, ErrInterrupted
+	} else if err != nil {
+		return template.Lock{}, err
+	}
+	lock := template.Lock{Format: template.LockFormat, Components: map[string]template.Locked{}}
+	for _, name := range q.Template.UsedImages() {
+		c := p.components[name]
+		lock.Components[name] = template.Locked{Recipe: template.SpecDigest(c.spec), Properties: c.properties()}
+	}
+	if q.Environment != "" {
+		p.noteIgnoredFiles(ctx)
+	}
+	lock.Notes = slices.Compact(slices.Sorted(slices.Values(p.notes)))
+	return lock, p.err()
+}
+
+// Uses returns what Run would ask Request.Allow for. It builds nothing.
+func Uses(q Request) ([]trust.Use, error) {
+	p, err := load(q)
+	if err != nil {
+		return nil, err
+	}
+	return p.uses(), nil
+}
+
+// Write replaces a file with a lock. Only its user can read it.
+func Write(file string, lock template.Lock) error {
+	text, err := json.MarshalIndent(lock, "", "  ")
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(file), 0o700)
+	}
+	if err == nil {
+		err = atomicfile.Write(file, append(text, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("save the result of the build: %w", err)
+	}
+	return nil
+}
+
+// project has the components of one Run.
+type project struct {
+	Request
+	tree       string // the work tree of git, else Project; without links
+	dotenv     map[string]string
+	components map[string]*component // those with an instance, and those that their builds need
+	notes      []string
+	problems   []error
+}
+
+func (p *project) err() error { return errors.Join(p.problems...) }
+
+// sorted returns the components by name.
+func (p *project) sorted() (list []*component) {
+	for _, name := range slices.Sorted(maps.Keys(p.components)) {
+		list = append(list, p.components[name])
+	}
+	return list
+}
+
+// load resolves all that needs no image, so that mistakes are reported before a build takes time.
+func load(q Request) (*project, error) {
+	q.Project, q.Source = realPath(q.Project), realPath(q.Source)
+	p := &project{Request: q, tree: workTree(q.Project), components: map[string]*component{}}
+	if err := p.readDotenv(); err != nil {
+		return nil, err
+	}
+	used := q.Template.UsedImages()
+	for _, name := range used {
+		p.add(name, nil)
+	}
+	for _, name := range used {
+		p.components[name].readProgram()
+		p.components[name].readContainer()
+	}
+	return p, p.err()
+}
+
+// add returns a component with those that its build needs. path has the components that wait for it.
+func (p *project) add(name string, path []string) *component {
+	if c := p.components[name]; c != nil {
+		return c
+	}
+	c := &component{project: p, name: name, spec: p.Template.Images[name], done: make(chan struct{})}
+	p.components[name], path = c, append(path, name)
+	for _, n := range c.readImage() {
+		switch {
+		case p.Template.Images[n.component] == nil:
+			c.fail(n.key, "%s is no component with an image", n.component)
+		case slices.Contains(path, n.component):
+			c.fail(n.key, "the builds of %s and %s need each other", name, n.component)
+		default:
+			other := p.add(n.component, path)
+			c.needs, c.buildReads = append(c.needs, other), append(c.buildReads, other.buildReads...)
+		}
+	}
+	return c
+}
+
+// uses returns the builds that read outside of the project. Their lines are those of the machines, so one permission
+// serves the build and the plan.
+func (p *project) uses() (list []trust.Use) {
+	for _, name := range p.Template.UsedImages() {
+		if c := p.components[name]; len(c.buildReads) > 0 {
+			list = append(list, trust.Use{
+				What: "build " + name + " with files outside of the project: " + joinSorted(c.buildReads, ", "),
+				Line: model.DockerReads + " = " + c.allReads(), Where: c.spec.File,
+			})
+		}
+	}
+	return list
+}

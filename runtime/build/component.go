@@ -1,0 +1,88 @@
+package build
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// component is a component that is an image. Its methods collect problems in the project, so that all are reported.
+type component struct {
+	*project
+	name string
+	spec *image.Spec
+
+	// What the recipe says.
+	image, platform     string
+	build               *docker.Build     // nil if it has none
+	contexts            map[string]string // the components among its build contexts, by the name of the context
+	needs               []*component
+	program             program.Program   // without the image
+	entrypoint, command []string          // nil for those of the image
+	env                 map[string]string // of the program
+	health              docker.HealthCheck
+	container           map[string]string // the properties of its machine that need no image
+	folders             []string          // of its anonymous volumes
+	covered             []string          // the folders with any mount
+
+	reads, buildReads []string          // files outside of the project
+	outside           map[string]string // the values that it got from outside of the recipe, by name
+	private           bool              // the program has such a value, or a file
+
+	// These are set when done is closed.
+	done   chan struct{}
+	tag    string // the name for its machines
+	built  bool
+	config docker.ImageConfig
+}
+
+// place returns the file and the line of a key.
+func (c *component) place(key string) string {
+	return fmt.Sprintf("%s:%d", c.shown(filepath.Join(c.Source, c.spec.File)), cmp.Or(c.spec.Lines[key], 1))
+}
+
+// fail records a problem at the line of a key.
+func (c *component) fail(key, format string, args ...any) {
+	err := fmt.Errorf("%s: %s: %w", c.place(key), key, fmt.Errorf(format, args...))
+	if !slices.ContainsFunc(c.problems, func(known error) bool { return known.Error() == err.Error() }) {
+		c.problems = append(c.problems, err)
+	}
+}
+
+func (c *component) has(key string) bool {
+	_, has := c.spec.Values[key]
+	return has
+}
+
+// value returns the interpolated value of a key.
+func (c *component) value(key string) string { return c.interpolate(key, c.spec.Values[key]) }
+
+// list returns the interpolated items of a key, without empty ones.
+func (c *component) list(key string) (items []string) {
+	for _, item := range c.spec.List(key) {
+		if item = c.interpolate(key, item); item != "" {
+			items = append(items, item)
+		}
+	}
+	return items
+}
+
+// names returns the names in the keys with a prefix, sorted.
+func (c *component) names(prefix string) []string {
+	return slices.Sorted(maps.Keys(c.spec.Family(prefix)))
+}
+
+// allReads returns the value of model.DockerReads.
+func (c *component) allReads() string { return joinSorted(slices.Concat(c.reads, c.buildReads), "\n") }
+
+// joinSorted joins items in their order, each once.
+func joinSorted(items []string, separator string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(items))), separator)
+}

@@ -1,0 +1,163 @@
+package build
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// The prefixes of the options and the variables of a machine.
+const (
+	optionPrefix   = "docker.option.run."
+	variablePrefix = "docker.option.env."
+)
+
+var hostName = regexp.MustCompile(`^\w[\w.-]*$`)
+
+// readContainer reads the keys of the container.
+func (c *component) readContainer() {
+	hostname, aliases := c.value(image.KeyHostname), c.list(image.KeyAliases)
+	if hostname != "" && !hostName.MatchString(hostname) {
+		c.fail(image.KeyHostname, "%q is no host name", hostname)
+	}
+	for _, alias := range aliases {
+		if !hostName.MatchString(alias) {
+			c.fail(image.KeyAliases, "%q is no host name", alias)
+		}
+	}
+	c.container = map[string]string{
+		model.DockerPlatform: c.platform, model.DockerHostname: hostname, model.DockerAliases: joinSorted(aliases, ", "),
+	}
+	c.readPorts()
+	c.readVolumes()
+	for _, name := range c.names(image.KeyOption) {
+		c.readOption(name)
+	}
+	for _, name := range c.names(image.KeyLabel) {
+		c.outside = nil
+		value := c.value(image.KeyLabel + name)
+		if len(secretsIn(c.outside)) > 0 {
+			value = c.sealed(image.KeyLabel+name, value)
+		}
+		c.container[model.DockerLabelPrefix+name] = value
+	}
+}
+
+func (c *component) sealed(key, value string) string {
+	value, err := c.Seal(value)
+	if err != nil {
+		c.fail(key, "%w", err)
+	}
+	return value
+}
+
+func (c *component) readPorts() {
+	var all []string
+	for _, text := range c.list(image.KeyPorts) {
+		items, err := image.ParsePorts(text)
+		if err != nil {
+			c.fail(image.KeyPorts, "%q %w", text, err)
+		}
+		for _, item := range items {
+			if p, _ := model.ParsePublishedPort(item); p.Protocol == "tcp" { // ParsePorts has checked it
+				c.program.Ports = append(c.program.Ports, p.Machine)
+			}
+			if !slices.Contains(all, item) {
+				all = append(all, item)
+			}
+		}
+	}
+	c.container[model.DockerPorts] = strings.Join(all, ", ")
+}
+
+// readVolumes reads the mounts. Of two for one folder the later one counts, as in Compose.
+func (c *component) readVolumes() {
+	volumes := map[string]image.Volume{}
+	for _, text := range c.list(image.KeyVolumes) {
+		if v, err := image.ParseVolume(text); err != nil {
+			c.fail(image.KeyVolumes, "%q %w", text, err)
+		} else {
+			volumes[v.Target] = v
+		}
+	}
+	for folder, v := range volumes {
+		if c.covered = append(c.covered, folder); v.Kind == image.Anonymous {
+			c.folders = append(c.folders, folder)
+			continue
+		}
+		if v.Kind == image.Bind {
+			if v.Source = c.absolute(v.Source); strings.Contains(v.Source, ":") {
+				c.fail(image.KeyVolumes, "the path %s has a colon, so it cannot be mounted", v.Source)
+			}
+		}
+		var options []string
+		if v.ReadOnly {
+			options = append(options, "ro")
+		}
+		if v.NoCopy {
+			options = append(options, "nocopy")
+		}
+		c.container[model.DockerMountPrefix+folder] = strings.TrimSuffix(v.Source+":"+folder+":"+strings.Join(options, ","), ":")
+	}
+}
+
+func (c *component) readOption(name string) {
+	text := c.value(image.KeyOption + name)
+	if text == "" {
+		return
+	}
+	value, err := targetkeys.ParseOption(name, text)
+	if err != nil {
+		c.fail(image.KeyOption+name, "%w", err)
+	}
+	if mounts, is := value.(map[string]string); is && targetkeys.OptionName(name) == "tmpfs" {
+		for folder := range mounts {
+			c.covered = append(c.covered, path.Clean(folder))
+		}
+	}
+	c.container[optionPrefix+name] = text
+}
+
+// machineVolumes returns the value of model.DockerVolumes: the anonymous volumes, and the other ones of the image.
+func (c *component) machineVolumes() string {
+	folders := slices.Clone(c.folders)
+	for _, folder := range c.config.Volumes {
+		if folder = path.Join("/", folder); !slices.Contains(c.covered, folder) {
+			folders = append(folders, folder)
+		}
+	}
+	var items []string
+	for _, folder := range folders {
+		item := slug(folder[1:]) + ":" + folder
+		if _, _, err := targetkeys.ParseVolume(item); err != nil {
+			c.fail(image.KeyVolumes, "the folder %s cannot be a volume: %w", folder, err)
+		}
+		items = append(items, item)
+	}
+	return joinSorted(items, ", ")
+}
+
+// properties returns the properties of the machine, once the image exists.
+func (c *component) properties() map[string]string {
+	encoded, err := program.Encode(c.mergedProgram())
+	if err != nil {
+		c.fail(image.KeyEnvFiles, "%w", err)
+	} else if c.private {
+		encoded = c.sealed(image.KeyEnvFiles, encoded)
+	}
+	all := maps.Clone(c.container)
+	all[model.DockerImage], all[model.DockerImageID] = c.tag, c.config.ID
+	all[model.DockerVolumes], all[model.DockerReads] = c.machineVolumes(), c.allReads()
+	all[variablePrefix+program.Variable(c.name)] = encoded
+	maps.DeleteFunc(all, func(key, value string) bool {
+		return value == "" && !strings.HasPrefix(key, model.DockerLabelPrefix) // an empty label is a label
+	})
+	return all
+}

@@ -1,0 +1,27 @@
+package build
+
+import (
+	"io/fs"
+	"os"
+	"regexp"
+
+	"github.com/roboconf/workbench/model/packages"
+)
+
+var imageKey = regexp.MustCompile(`(?m)(^|\r)\W*(image|build)\b`)
+
+// MayHaveImages reports whether a recipe in the folder of an application seems to name an image. It is much faster than
+// loading the model, so that a save in an application without images costs nothing.
+func MayHaveImages(dir string) (found bool) {
+	fsys := os.DirFS(dir)
+	for _, start := range []string{"graph", packages.Dir, "src/main/model"} {
+		_ = fs.WalkDir(fsys, start, func(name string, d fs.DirEntry, err error) error { // the plan reports errors
+			if err == nil && d.Name() == "recipe.properties" {
+				text, _ := fs.ReadFile(fsys, name)
+				found = found || imageKey.Match(text)
+			}
+			return nil
+		})
+	}
+	return found
+}

@@ -1,0 +1,159 @@
+package build
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/shellword"
+)
+
+// realPath returns a path without links; the same path if it does not exist.
+func realPath(name string) string {
+	if real, err := filepath.EvalSymlinks(name); err == nil {
+		return real
+	}
+	return name
+}
+
+func isBelow(dir, name string) bool {
+	rest, err := filepath.Rel(dir, name)
+	return err == nil && filepath.IsLocal(rest)
+}
+
+// workTree returns the work tree of git that has a project, else the project. A home folder does not count, because some
+// users keep their settings in git.
+func workTree(project string) string {
+	home, _ := os.UserHomeDir() // then only the root ends the search
+	for dir := project; dir != filepath.Dir(dir) && dir != realPath(home); dir = filepath.Dir(dir) {
+		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil {
+			return dir
+		}
+	}
+	return project
+}
+
+// absolute returns a path of a recipe as a clean, absolute one.
+func (p *project) absolute(name string) string {
+	if home, set := p.Shell("HOME"); set && (name == "~" || strings.HasPrefix(name, "~/")) {
+		name = home + name[1:]
+	}
+	if filepath.IsAbs(name) {
+		return filepath.Clean(name)
+	}
+	return filepath.Join(p.Project, name)
+}
+
+// path is absolute for something that is read. It adds what is outside of the project to a list.
+func (p *project) path(name string, outside *[]string) string {
+	name = p.absolute(name)
+	if real := realPath(name); !isBelow(p.tree, real) {
+		*outside = append(*outside, real)
+	}
+	return name
+}
+
+// shown returns a path for messages: from the project, if it is inside.
+func (p *project) shown(name string) string {
+	if rest, err := filepath.Rel(p.Project, name); err == nil && filepath.IsLocal(rest) {
+		return rest
+	}
+	return name
+}
+
+// largestFile limits a file with variables or for a program, because a recipe may name a device.
+const largestFile = 1 << 20
+
+func readFile(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() && name != os.DevNull {
+		return nil, fmt.Errorf("%s is not a regular file", name)
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	text, err := io.ReadAll(io.LimitReader(f, largestFile+1))
+	if len(text) > largestFile {
+		return nil, fmt.Errorf("%s has more than %d KiB", name, largestFile>>10)
+	}
+	return text, err
+}
+
+// missing says that a file does not exist, and offers a sample of it.
+func (p *project) missing(file string) string {
+	dir, name := filepath.Split(file)
+	extension := filepath.Ext(name)
+	for _, word := range []string{"example", "sample", "template", "dist", "default", "defaults", "tpl"} {
+		for _, sample := range []string{
+			name + "." + word, name + "-" + word, name + "_" + word, word + name, word + "." + name,
+			strings.TrimPrefix(name, ".") + "." + word, strings.TrimSuffix(name, extension) + "." + word + extension,
+		} {
+			if info, err := os.Stat(dir + sample); err == nil && !info.IsDir() {
+				return fmt.Sprintf("%s does not exist; begin with the sample of the project: %s", p.shown(file),
+					shellword.Join("cp", p.shown(dir+sample), p.shown(file)))
+			}
+		}
+	}
+	return p.shown(file) + " does not exist; create it"
+}
+
+// mostIgnored is how many files a note names.
+const mostIgnored = 5
+
+// noteIgnoredFiles names the files that git ignores and that an image would take, because they often have secrets.
+func (p *project) noteIgnoredFiles(ctx context.Context) {
+	for _, c := range p.sorted() {
+		if c.build == nil || !filepath.IsAbs(c.build.Context) {
+			continue
+		}
+		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden)
+		if err != nil {
+			continue // it was there for the build
+		}
+		names := takenFiles(files, ignoredByGit(ctx, files.Dir))
+		for n := range names {
+			names[n] = p.shown(filepath.Join(files.Dir, names[n]))
+		}
+		if more := len(names) - mostIgnored; more > 0 {
+			names = append(names[:mostIgnored], fmt.Sprintf("and %d more", more))
+		}
+		if len(names) > 0 {
+			p.notes = append(p.notes, fmt.Sprintf("the image of %s takes files that git ignores: %s  .dockerignore keeps them out",
+				c.name, strings.Join(names, ", ")))
+		}
+	}
+}
+
+// ignoredByGit returns the ignored files and folders below a folder; nil without git.
+func ignoredByGit(ctx context.Context, dir string) []string {
+	// core.fsmonitor may name a program (git-config(1)).
+	out, _ := exec.CommandContext(ctx, "git", "-C", dir, "-c", "core.fsmonitor=false",
+		"ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory").Output()
+	return strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })
+}
+
+// takenFiles returns those of some paths from which a Dockerfile copies a file.
+func takenFiles(files *dockerfile.Context, paths []string) (taken []string) {
+	instructions := dockerfile.Parse(files.Text)
+	for _, start := range paths {
+		start = filepath.Clean(start)
+		_ = files.Walk(start, func(name string, d fs.DirEntry) error { // the builder got no file that cannot be read
+			switch copied := instructions.Copies(name); {
+			case !copied && d.IsDir():
+				return fs.SkipDir
+			case copied && !d.IsDir():
+				taken = append(taken, start)
+				return fs.SkipAll
+			}
+			return nil
+		})
+	}
+	return taken
+}

@@ -1,0 +1,260 @@
+package build
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// KeptImages is how many built images of a component stay in an environment. That is more than the kept releases,
+// because a plan builds too.
+const KeptImages = 25
+
+// need is a component whose image must exist first, with the key that says so.
+type need struct{ key, component string }
+
+// remoteContext matches the contexts that a builder fetches (IsGitURL and IsURL in builder/remotecontext/urlutil of moby).
+var remoteContext = regexp.MustCompile(`^([a-z][a-z0-9+-]*://|git@|github\.com/)`)
+
+// readImage reads where the image comes from.
+func (c *component) readImage() (needs []need) {
+	c.image, c.platform = c.value(image.KeyImage), c.value(image.KeyPlatform)
+	if err := docker.CheckName(c.image); err != nil && (c.image != "" || !c.has(image.KeyBuild)) {
+		c.fail(image.KeyImage, "%q is not the name of an image: %w", c.image, err)
+	}
+	if !c.has(image.KeyBuild) {
+		if other := c.builderOf(c.image); other != "" {
+			return []need{{image.KeyImage, other}}
+		}
+		return nil
+	}
+	c.build = &docker.Build{
+		Hidden: c.Source, Target: c.value(image.KeyTarget), Network: c.value(image.KeyBuildNetwork), Platform: c.platform,
+		Args: map[string]string{}, Secrets: map[string]docker.BuildSecret{}, Contexts: map[string]string{},
+	}
+	c.readDockerfile()
+	for _, name := range c.list(image.KeyBuildPass) {
+		if value, set := c.lookup(name); set {
+			c.build.Args[name] = value
+		}
+	}
+	for _, name := range c.names(image.KeyBuildArg) {
+		c.build.Args[name] = c.value(image.KeyBuildArg + name)
+	}
+	for _, name := range c.names(image.KeyBuildSecret) {
+		c.build.Secrets[name] = c.buildSecret(image.KeyBuildSecret + name)
+	}
+	for _, other := range c.list(image.KeyBuildAfter) {
+		needs = append(needs, need{image.KeyBuildAfter, other})
+	}
+	return append(needs, c.readContexts()...)
+}
+
+// builderOf returns the component that builds an image with a name; "" for none.
+func (p *project) builderOf(name string) string {
+	for _, other := range slices.Sorted(maps.Keys(p.Template.Images)) {
+		// Its problems count only if it is needed.
+		c := &component{project: &project{Request: p.Request, dotenv: p.dotenv}, spec: p.Template.Images[other]}
+		if c.has(image.KeyBuild) && docker.FamiliarName(c.value(image.KeyImage)) == docker.FamiliarName(name) {
+			return other
+		}
+	}
+	return ""
+}
+
+func (c *component) readDockerfile() {
+	b := c.build
+	if b.Context, b.Dockerfile = c.value(image.KeyBuild), c.value(image.KeyDockerfile); remoteContext.MatchString(b.Context) {
+		if filepath.IsAbs(b.Dockerfile) {
+			c.path(b.Dockerfile, &c.buildReads)
+		}
+		return
+	}
+	b.Context = realPath(c.path(b.Context, &c.buildReads))
+	if info, err := os.Stat(b.Context); err != nil || !info.IsDir() {
+		c.fail(image.KeyBuild, "%s is no folder", c.shown(b.Context))
+		return
+	}
+	key, names := image.KeyDockerfile, []string{b.Dockerfile}
+	if b.Dockerfile == "" { // the defaults of Docker, then of Podman
+		key, names = image.KeyBuild, []string{"Dockerfile", "dockerfile", "Containerfile"}
+	}
+	for n, name := range names {
+		if !filepath.IsAbs(name) {
+			names[n] = filepath.Join(b.Context, name)
+		}
+		if info, err := os.Stat(names[n]); err == nil && info.Mode().IsRegular() {
+			b.Dockerfile = c.path(names[n], &c.buildReads)
+			return
+		}
+	}
+	c.fail(key, "%s does not exist", c.shown(names[0]))
+}
+
+func (c *component) buildSecret(key string) (s docker.BuildSecret) {
+	source := c.value(key)
+	if name, is := strings.CutPrefix(source, image.FromVariable); is {
+		s.Value, _ = c.lookup(name) // RUN --mount=type=secret,required reports an empty one
+	} else if file, is := strings.CutPrefix(source, image.FromFile); is {
+		s.File = c.path(file, &c.buildReads)
+		if _, err := os.Stat(s.File); err != nil {
+			c.fail(key, "%s", c.missing(s.File))
+		}
+	} else {
+		c.fail(key, "begin with %s or %s", image.FromFile, image.FromVariable)
+	}
+	return s
+}
+
+func (c *component) readContexts() (needs []need) {
+	const layout = "oci-layout://"
+	c.contexts = map[string]string{}
+	for _, name := range c.names(image.KeyBuildContext) {
+		value := c.value(image.KeyBuildContext + name)
+		if other, is := strings.CutPrefix(value, image.FromComponent); is {
+			c.contexts[name], needs = other, append(needs, need{image.KeyBuildContext + name, other})
+		} else if folder, is := strings.CutPrefix(value, layout); is {
+			value = layout + c.path(folder, &c.buildReads)
+		} else if !remoteContext.MatchString(value) {
+			value = c.path(value, &c.buildReads)
+		}
+		c.build.Contexts[name] = value
+	}
+	return needs
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// slug returns a text as a part of the name of an image or a volume. Different texts give different results.
+func slug(text string) string {
+	plain := strings.Trim(notInName.ReplaceAllString(strings.ToLower(text), "-"), "-")
+	if plain == text && len(plain) <= 40 && plain != "" {
+		return plain
+	}
+	sum := sha256.Sum256([]byte(text))
+	return strings.TrimPrefix(fmt.Sprintf("%s-%x", strings.TrimRight(plain[:min(40, len(plain))], "-"), sum[:3]), "-")
+}
+
+// tagPrefix returns the name of a built image without its id. Each environment has its own tags, so that the builds of a
+// lab remove no image of a release.
+func (c *component) tagPrefix() string {
+	return "roboconf/" + slug(c.Template.Name) + "." + slug(c.name) + ":" + slug(cmp.Or(c.Environment, "lab")) + "-"
+}
+
+func (c *component) tagFor(id string) string {
+	return fmt.Sprintf("%s%.12s", c.tagPrefix(), strings.TrimPrefix(id, "sha256:"))
+}
+
+// groups returns the components, with those together whose builds are equal and wait for the same ones.
+func (p *project) groups() (groups [][]*component) {
+	known := map[string]int{}
+	for _, c := range p.sorted() {
+		identity := c.name
+		if c.build != nil {
+			identity = fmt.Sprintf("%q", *c.build)
+			for _, other := range c.needs {
+				identity += " " + other.name
+			}
+		}
+		if _, has := known[identity]; !has {
+			known[identity], groups = len(groups), append(groups, nil)
+		}
+		groups[known[identity]] = append(groups[known[identity]], c)
+	}
+	return groups
+}
+
+// getImages builds and pulls in parallel. The first failure ends the others.
+func (p *project) getImages(ctx context.Context, e Engine) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var work sync.WaitGroup
+	for _, group := range p.groups() {
+		work.Go(func() {
+			if err := p.getImage(ctx, e, group); err != nil {
+				fail(err)
+				return
+			}
+			for _, c := range group {
+				close(c.done)
+			}
+		})
+	}
+	work.Wait()
+	return context.Cause(ctx)
+}
+
+func (p *project) getImage(ctx context.Context, e Engine, group []*component) (err error) {
+	c := group[0]
+	for _, other := range c.needs {
+		select {
+		case <-other.done:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	switch {
+	case c.build != nil:
+		return p.buildImage(ctx, e, group)
+	case len(c.needs) > 0:
+		c.tag, c.config, c.built = c.needs[0].tag, c.needs[0].config, true
+		return nil
+	}
+	if err := e.Pull(ctx, c.image, c.platform, p.Progress); err != nil {
+		return fmt.Errorf("%s: the image %s is not on the engine, and could not be pulled; "+
+			"check its name, the network and docker login\n  | %w", c.place(image.KeyImage), c.image, err)
+	}
+	c.tag = c.image
+	c.config, err = e.Config(ctx, c.image)
+	return err
+}
+
+func (p *project) buildImage(ctx context.Context, e Engine, group []*component) error {
+	var names []string
+	for _, c := range group {
+		names = append(names, c.name)
+	}
+	first, label, begun := group[0], strings.Join(names, ", "), time.Now()
+	for name, other := range first.contexts {
+		first.build.Contexts[name] = "docker-image://" + p.components[other].tag
+	}
+	p.Progress("building " + label)
+	id, err := e.Build(ctx, *first.build, func(id string) (tags []string) {
+		for _, c := range group {
+			if tags = append(tags, c.tagFor(id)); c.image != "" {
+				tags = append(tags, c.image)
+			}
+		}
+		return tags
+	}, func(text string) { p.Progress("  " + first.name + ": " + text) })
+	if failed, is := errors.AsType[*docker.BuildError](err); is && failed.Line > 0 {
+		return fmt.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
+	} else if err != nil {
+		return fmt.Errorf("%s: build %s: %w", first.place(image.KeyBuild), label, err)
+	}
+	config, err := e.Config(ctx, id)
+	if err != nil {
+		return err
+	}
+	for _, c := range group {
+		c.tag, c.config, c.built = c.tagFor(id), config, true
+		if err := e.KeepTags(ctx, c.tagPrefix(), KeptImages); err != nil && ctx.Err() == nil {
+			p.Progress(err.Error()) // the next build tries again
+		}
+	}
+	p.Progress(fmt.Sprintf("built %s in %.1f s", label, time.Since(begun).Seconds()))
+	return nil
+}

@@ -1,0 +1,251 @@
+package build
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/mattn/go-shellwords"
+
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/scalar"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// The first word of the test of a health check (HealthConfig in the API of Docker).
+const (
+	testNone  = "NONE"
+	testExec  = "CMD"
+	testShell = "CMD-SHELL"
+)
+
+var (
+	defaultShell = []string{"/bin/sh", "-c"}
+	account      = regexp.MustCompile(`^[\w.$@-]*(:[\w.$@-]*)?$`)
+	signalName   = regexp.MustCompile(`^[A-Za-z0-9+-]*$`)
+)
+
+// readProgram reads the keys of the program.
+func (c *component) readProgram() {
+	c.outside = nil // those of the build are not for the program
+	c.entrypoint, c.command = c.words(image.KeyEntrypoint), c.words(image.KeyCommand)
+	p := &c.program
+	p.Dir, p.User, p.StopSignal = c.value(image.KeyWorkdir), c.user(image.KeyUser), c.value(image.KeyStopSignal)
+	if p.Dir != "" && !path.IsAbs(p.Dir) {
+		c.fail(image.KeyWorkdir, "%q does not begin with /", p.Dir)
+	}
+	if !signalName.MatchString(p.StopSignal) {
+		c.fail(image.KeyStopSignal, "%q is no signal, such as SIGINT", p.StopSignal)
+	}
+	p.TTY, p.Stdin = parsed(c, image.KeyTTY, scalar.Bool), parsed(c, image.KeyStdin, scalar.Bool)
+	p.Always = c.value(image.KeyRestart) == image.RestartAlways
+	c.readEnv()
+	c.readHealth()
+	for _, name := range c.names(image.KeyFile) {
+		p.Files = append(p.Files, c.file(name))
+	}
+	p.Secrets, c.private = secretsIn(c.outside), c.private || len(c.outside) > 0
+}
+
+// parsed returns the value of a key as a type; the zero value if it is empty.
+func parsed[T any](c *component, key string, parse func(string) (T, error)) (value T) {
+	text := c.value(key)
+	if text == "" {
+		return value
+	}
+	value, err := parse(text)
+	if err != nil {
+		c.fail(key, "%q: %w", text, err)
+	}
+	return value
+}
+
+func (c *component) user(key string) string {
+	user := c.value(key)
+	if !account.MatchString(user) {
+		c.fail(key, "%q is not USER or USER:GROUP, by name or number", user)
+	}
+	return user
+}
+
+// words returns a command; nil if the key is missing. A line is split after interpolation, as by ShellCommand of compose-go.
+func (c *component) words(key string) []string {
+	if !c.has(key) {
+		return nil
+	}
+	words, is := image.Array(c.spec.Values[key])
+	for n := range words {
+		words[n] = c.interpolate(key, words[n])
+	}
+	if !is {
+		var err error
+		if words, err = shellwords.Parse(c.value(key)); err != nil {
+			c.fail(key, "its quotes or parentheses do not match; write a JSON array, such as %s", `["sh", "-c", "..."]`)
+		}
+	}
+	return append([]string{}, words...)
+}
+
+func (c *component) readHealth() {
+	h := &c.health
+	if _, is := image.Array(c.spec.Values[image.KeyHealth]); is {
+		h.Test = append([]string{testExec}, c.words(image.KeyHealth)...)
+	} else if line := c.value(image.KeyHealth); line == image.NoHealth {
+		h.Test = []string{testNone}
+	} else if line != "" {
+		h.Test = []string{testShell, line}
+	}
+	for key, field := range map[string]*time.Duration{
+		image.KeyHealthInterval: &h.Interval, image.KeyHealthTimeout: &h.Timeout,
+		image.KeyHealthStartPeriod: &h.StartPeriod, image.KeyHealthStartInterval: &h.StartInterval,
+	} {
+		if *field = parsed(c, key, scalar.Seconds); *field < 0 {
+			c.fail(key, "it is negative")
+		}
+	}
+	h.Retries = parsed(c, image.KeyHealthRetries, func(text string) (int, error) { return number(text, 10, 30) })
+}
+
+// number parses a number without a sign that has at most some bits.
+func number(text string, base, bits int) (int, error) {
+	n, err := strconv.ParseUint(text, base, bits)
+	return int(n), errors.Unwrap(err)
+}
+
+// file returns a file of the program.
+func (c *component) file(name string) program.File {
+	f := program.File{Path: path.Clean(name), Owner: c.user(image.KeyFileOwner + name), Mode: 0o444}
+	if c.value(image.KeyFileMode+name) != "" {
+		f.Mode = uint32(parsed(c, image.KeyFileMode+name, func(text string) (int, error) { return number(text, 8, 9) }))
+	}
+	key := image.KeyFile + name
+	if !path.IsAbs(name) {
+		c.fail(key, "the path %s does not begin with /", name)
+	}
+	source := c.value(key)
+	if text, is := strings.CutPrefix(source, image.FromText); is {
+		f.Content = []byte(text)
+	} else if variable, is := strings.CutPrefix(source, image.FromVariable); is {
+		value, set := c.lookup(variable)
+		if f.Content = []byte(value); !set {
+			c.fail(key, "the variable %s is not set; %s", variable, c.whereToSet())
+		}
+	} else if file, is := strings.CutPrefix(source, image.FromFile); is {
+		var err error
+		file, c.private = c.path(file, &c.reads), true
+		if f.Content, err = readFile(file); errors.Is(err, fs.ErrNotExist) {
+			c.fail(key, "%s", c.missing(file))
+		} else if err != nil {
+			c.fail(key, "%w", err)
+		}
+		if content := strings.TrimSpace(string(f.Content)); !strings.Contains(content, "\n") {
+			c.got(name, content) // a path such as /run/secrets/db says that it is a secret
+		}
+	} else {
+		c.fail(key, "begin with %s, %s or %s", image.FromFile, image.FromVariable, image.FromText)
+	}
+	return f
+}
+
+// s6Init is the entry point of s6-overlay, which exits unless it is process 1 (s6-overlay-suexec.c).
+const s6Init = "/init"
+
+// mergedProgram returns the program with what the image says.
+func (c *component) mergedProgram() program.Program {
+	p, of := c.program, c.config
+	p.Args, p.Health = c.args(), c.mergedHealth()
+	p.Dir, p.User, p.StopSignal = cmp.Or(p.Dir, of.Dir), cmp.Or(p.User, of.User), cmp.Or(p.StopSignal, of.StopSignal)
+	env := map[string]string{}
+	for _, item := range of.Env {
+		name, value, _ := strings.Cut(item, "=")
+		env[name] = value
+	}
+	maps.Copy(env, c.env)
+	for _, name := range slices.Sorted(maps.Keys(env)) {
+		if !slices.Contains(p.Unset, name) {
+			p.Env = append(p.Env, name+"="+env[name])
+		}
+	}
+	if len(p.Ports) == 0 && c.runsUsualProgram() {
+		for _, exposed := range of.Exposed {
+			if port, err := strconv.ParseUint(strings.TrimSuffix(exposed, "/tcp"), 10, 16); err == nil {
+				p.Ports = append(p.Ports, uint16(port))
+			}
+		}
+	}
+	p.Ports = slices.Compact(slices.Sorted(slices.Values(p.Ports)))
+	key := image.KeyImage
+	if c.build != nil {
+		key = image.KeyBuild
+	}
+	switch {
+	case c.has("run"): // the recipe has its own program
+	case len(p.Args) == 0:
+		c.fail(key, "the image has no ENTRYPOINT and no CMD; set %s", image.KeyCommand)
+	case p.Args[0] == s6Init:
+		c.fail(key, "its entry point %s is s6-overlay, which only runs as process 1, and that is the agent here; "+
+			"set %s to the program itself, or use an image without s6", s6Init, image.KeyEntrypoint)
+	}
+	return p
+}
+
+// args returns the entry point and the command. An entry point of the recipe drops the command of the image, unless it
+// has no words (merge in daemon/commit.go of moby). One empty word stands for none (mergeAndVerifyConfig there).
+func (c *component) args() []string {
+	entrypoint, command := c.entrypoint, c.command
+	if command == nil && len(entrypoint) == 0 {
+		command = c.config.Cmd
+	}
+	if entrypoint == nil {
+		entrypoint = c.config.Entrypoint
+	}
+	if slices.Equal(entrypoint, []string{""}) {
+		entrypoint = nil
+	}
+	return slices.Concat(entrypoint, command)
+}
+
+// runsUsualProgram reports whether the EXPOSE of the image can be trusted. A built image may have it from its base, and
+// another command may be a client or a worker.
+func (c *component) runsUsualProgram() bool {
+	if c.built || c.entrypoint != nil && !slices.Equal(c.entrypoint, c.config.Entrypoint) {
+		return false
+	}
+	own := c.config.Cmd
+	return len(c.command) == 0 || strings.HasPrefix(c.command[0], "-") ||
+		len(own) > 0 && path.Base(c.command[0]) == path.Base(own[0])
+}
+
+// mergedHealth returns the health check; nil for none. Each empty field comes from the image, as in merge of moby.
+func (c *component) mergedHealth() *program.Health {
+	own, of := c.health, c.config.Health
+	test, shell := own.Test, c.config.Shell
+	if len(test) == 0 {
+		test = of.Test
+	}
+	if len(test) < 2 || test[0] == testNone {
+		return nil
+	}
+	args := test[1:]
+	if test[0] == testShell {
+		if len(shell) == 0 || len(own.Test) > 0 {
+			shell = defaultShell
+		}
+		args = slices.Concat(shell, args)
+	}
+	return &program.Health{
+		Args:          args,
+		Interval:      cmp.Or(own.Interval, of.Interval, image.DefaultHealthInterval),
+		Timeout:       cmp.Or(own.Timeout, of.Timeout, image.DefaultHealthTimeout),
+		Retries:       cmp.Or(own.Retries, of.Retries, image.DefaultHealthRetries),
+		StartPeriod:   cmp.Or(own.StartPeriod, of.StartPeriod),
+		StartInterval: cmp.Or(own.StartInterval, of.StartInterval, image.DefaultHealthStartInterval),
+	}
+}

@@ -1,0 +1,206 @@
+package build
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	compose "github.com/compose-spec/compose-go/v2/template"
+	"github.com/sirupsen/logrus"
+
+	"github.com/roboconf/workbench/model/image"
+)
+
+const dotenvFile = ".env"
+
+// silenceCompose discards the warnings of compose-go, which would overwrite the screen. Notes replace them.
+var silenceCompose = sync.OnceFunc(func() { logrus.SetOutput(io.Discard) })
+
+// readDotenv reads the .env of the project, for a lab.
+func (p *project) readDotenv() error {
+	silenceCompose()
+	file := filepath.Join(p.Project, dotenvFile)
+	if info, err := os.Stat(file); p.Environment != "" || err != nil || info.IsDir() { // it may be a virtualenv
+		return nil
+	}
+	text, err := readFile(file)
+	if err == nil {
+		p.dotenv, err = dotenv.ParseWithLookup(bytes.NewReader(text), p.variable)
+	}
+	if err != nil {
+		return fmt.Errorf("read %s: %w", p.shown(file), err)
+	}
+	return nil
+}
+
+// variable returns a variable of the shell, else of .env. PWD is the project, where Compose would have been run.
+func (p *project) variable(name string) (string, bool) {
+	if name == "PWD" {
+		return p.Project, true
+	}
+	if value, set := p.Shell(name); set {
+		return value, true
+	}
+	value, set := p.dotenv[name]
+	return value, set
+}
+
+// lookup is variable, and records that the component got the value.
+func (c *component) lookup(name string) (string, bool) {
+	value, set := c.variable(name)
+	if set {
+		c.got(name, value)
+	}
+	if _, inShell := c.Shell(name); set && !inShell && name != "PWD" {
+		c.path(dotenvFile, &c.reads) // it may be a link
+	}
+	return value, set
+}
+
+func (c *component) got(name, value string) {
+	if c.outside == nil {
+		c.outside = map[string]string{}
+	}
+	c.outside[name] = value
+}
+
+// interpolate replaces the variables in a text of a key, as Compose does.
+func (c *component) interpolate(key, text string) string {
+	out, err := compose.SubstituteWithOptions(text, func(name string) (string, bool) {
+		value, set := c.lookup(name)
+		if !set && hasNoDefault(text, name) {
+			c.notes = append(c.notes, fmt.Sprintf("the variable %s is not set, so it is empty  %s", name, c.place(key)))
+		}
+		return value, set
+	})
+	if _, invalid := errors.AsType[*compose.InvalidTemplateError](err); invalid {
+		c.fail(key, "write a variable as ${NAME} or ${NAME:-DEFAULT}, and a dollar sign as $$")
+	} else if err != nil {
+		c.fail(key, "%w; %s", err, c.whereToSet())
+	}
+	return out
+}
+
+func (p *project) whereToSet() string {
+	if p.Environment != "" {
+		return "export it, because an environment does not read " + dotenvFile
+	}
+	return "export it, or set it in " + dotenvFile
+}
+
+// hasNoDefault reports whether a text has a variable as $NAME or ${NAME}.
+func hasNoDefault(text, name string) bool {
+	name = regexp.QuoteMeta(name)
+	plain, _ := regexp.MatchString(`\$(`+name+`\b|\{`+name+`\})`, strings.ReplaceAll(text, "$$", ""))
+	return plain
+}
+
+// readEnv reads the variables of the program. The recipe wins over its files, and a later file over an earlier one.
+func (c *component) readEnv() {
+	own := map[string]string{}
+	for _, name := range c.list(image.KeyEnvPass) {
+		if value, set := c.lookup(name); set {
+			own[name] = value
+		} else if !c.has(image.KeyEnv + name) {
+			c.program.Unset = append(c.program.Unset, name)
+		}
+	}
+	for _, name := range c.names(image.KeyEnv) {
+		own[name] = c.value(image.KeyEnv + name)
+	}
+	c.env = map[string]string{}
+	for _, item := range c.list(image.KeyEnvFiles) {
+		c.readEnvFile(item, own)
+	}
+	maps.Copy(c.env, own)
+	c.program.Unset = slices.Compact(slices.Sorted(slices.Values(c.program.Unset)))
+}
+
+// readEnvFile adds the variables of an item of env-files. Its values see the variables of the project, then those of the
+// recipe, then those of earlier files (resolveEnvironment in compose-go).
+func (c *component) readEnvFile(item string, own map[string]string) {
+	item, optional := strings.CutPrefix(item, image.Optional)
+	item, raw := strings.CutPrefix(item, image.Raw)
+	var reads []string
+	file := c.path(item, &reads)
+	text, err := readFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		if !optional {
+			c.fail(image.KeyEnvFiles, "%s", c.missing(file))
+		}
+		return
+	}
+	var values map[string]string
+	if err == nil && raw {
+		values = parseRaw(string(text), c.lookup)
+	} else if err == nil {
+		values, err = dotenv.ParseWithLookup(bytes.NewReader(text), func(name string) (string, bool) {
+			if value, set := c.lookup(name); set {
+				return value, true
+			}
+			value, set := own[name]
+			if !set {
+				value, set = c.env[name]
+			}
+			return value, set
+		})
+	}
+	if err != nil {
+		c.fail(image.KeyEnvFiles, "read %s: %w", c.shown(file), err)
+	}
+	c.reads = append(c.reads, reads...)
+	for name, value := range values {
+		c.env[name] = value
+		c.got(name, value)
+	}
+}
+
+// parseRaw parses a file as docker run --env-file does (pkg/kvfile of docker/cli): quotes and dollar signs stay.
+func parseRaw(text string, lookup func(string) (string, bool)) map[string]string {
+	values := map[string]string{}
+	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+		name, value, set := strings.Cut(strings.TrimLeft(strings.TrimRight(line, "\r\n"), " \t"), "=")
+		if name == "" || name[0] == '#' {
+			continue
+		}
+		if !set {
+			value, set = lookup(name)
+		}
+		if set {
+			values[name] = value
+		}
+	}
+	return values
+}
+
+// shortestSecret keeps common words from being masked.
+const shortestSecret = 8
+
+var secretName = regexp.MustCompile(`(?i)pass(word|wd|phrase)|secret|token|credential|(^|_)(pass|pwd?|salt)($|_)|key($|_base)`)
+
+// secretsIn returns the values that look like secrets by their names, and the passwords in addresses, sorted.
+func secretsIn(values map[string]string) (list []string) {
+	for name, value := range values {
+		upper := strings.ToUpper(name)
+		if address, err := url.Parse(value); err == nil && address.User != nil && address.Host != "" {
+			value, _ = address.User.Password()
+		} else if !secretName.MatchString(name) || upper == "PWD" || strings.HasSuffix(upper, "_FILE") {
+			continue
+		}
+		if len(value) >= shortestSecret {
+			list = append(list, value)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(list)))
+}
