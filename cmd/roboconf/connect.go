@@ -79,7 +79,7 @@ func openRemote(dir, name string, o remote.Options) (*remote.Application, error)
 		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
 			"use hosts or a container engine", deployment.In(dir, name), e.Manager)
 	}
-	o.Platforms = platforms()
+	o.Platforms, o.Lock = platforms(), lockOf(deployment.In(dir, name))
 	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, serveWord, server.Committed(), selectorOf(dir, name).command
 	if e.Manager.IsPod() {
 		if o, err = withPod(o, e); err != nil {

@@ -106,6 +106,13 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Changes = changesIn(dir, name)
 	}
+	in.Build = func(ctx context.Context, progress func(string)) error {
+		return buildStep{dir: d.Source, environment: d.Environment, choices: q.Choices, progress: progress}.runSaved(ctx)
+	}
+	in.ShareKeys = func(ctx context.Context, missing []string) error {
+		_, err := shareSealingKeys(ctx, d.Client, missing)
+		return err
+	}
 	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
 		return l.connect(ctx, reference, q, progress)
 	}

@@ -135,6 +135,7 @@ func usesLogin(reference string) bool {
 // connectLogin is connect for a reference that uses a login.
 func connectLogin(reference string) (d deployed, disconnect func() error, err error) {
 	n := namedBy(reference)
+	n.Lock = lockOf(deployment.In(n.Dir, n.Environment))
 	l, err := logins.Find(n)
 	if err == nil {
 		d.manager, err = remote.OpenManager(l, n)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -63,7 +64,7 @@ func run(args []string, s streams) int {
 		return exitFine
 	case errors.Is(err, errProblems):
 		return exitProblems
-	case ctx.Err() != nil:
+	case ctx.Err() != nil && !errors.Is(err, build.ErrInterrupted):
 		s.say("%s: interrupted", ran.CommandPath())
 		return exitUse
 	}

@@ -61,7 +61,7 @@ func (o rolloutOptions) read(s streams, dir string) (*template.Template, error) 
 	if err := isFolder(dir); err != nil {
 		return nil, err
 	}
-	if err := (upOptions{}).checkFiles(s, dir); err != nil {
+	if _, err := (upOptions{}).checkFiles(s, dir); err != nil {
 		return nil, err
 	}
 	project := workspace.ProjectOf(dir)

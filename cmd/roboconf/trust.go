@@ -94,6 +94,7 @@ func trustAddCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			uses = append(uses, buildUses(dir)...)
 			writeUses(s, folder, uses)
 			store, err := trusted()
 			if err != nil || len(uses) == 0 {

@@ -173,8 +173,9 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) (err error) {
 	if missing != nil && !errors.Is(missing, fs.ErrNotExist) {
 		return missing
 	}
+	var files *template.Template
 	if missing == nil && !o.back { // the manager reports a missing folder
-		if err := o.checkFiles(s, dir); err != nil {
+		if files, err = o.checkFiles(s, dir); err != nil {
 			return err
 		}
 	}
@@ -205,10 +206,23 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) (err error) {
 	if u.out.record, err = newRecorder(o.trace); err != nil {
 		return err
 	}
-	if o.scenario != "" {
-		return errors.Join(u.play(ctx, local), u.out.record.close())
+	return errors.Join(u.buildAndRun(ctx, files, local), u.out.record.close())
+}
+
+// buildAndRun gets the images of the files, which may be nil, then applies them or plays the scenario.
+func (u *upRun) buildAndRun(ctx context.Context, files *template.Template, local *server.Gateway) error {
+	end, err := u.beginBuild(ctx, files)
+	defer end()
+	switch {
+	case err != nil:
+		return err
+	case u.scenario == "":
+		return u.run(ctx)
 	}
-	return errors.Join(u.run(ctx), u.out.record.close())
+	if err := u.built(); err != nil {
+		return err
+	}
+	return u.play(ctx, local)
 }
 
 func (o upOptions) choices() api.Choices {
@@ -230,21 +244,22 @@ func (o upOptions) managerRequest() (q api.ManagerRequest, err error) {
 	return q, err
 }
 
-// checkFiles prints the severe findings of an application that cannot be run, and returns an error then.
-func (o upOptions) checkFiles(s streams, dir string) error {
-	_, err := template.Read(workspace.ProjectOf(dir))
+// checkFiles prints the severe findings of an application that cannot be run, and returns an error then. The
+// template is nil if it could not be read.
+func (o upOptions) checkFiles(s streams, dir string) (*template.Template, error) {
+	t, err := template.Read(workspace.ProjectOf(dir))
 	refused, is := errors.AsType[*template.Refused](err)
 	if !is {
-		return nil // the server reports other errors
+		return t, nil // the server reports other errors
 	}
 	if err := onlyProcfile(dir); err != nil {
-		return err
+		return nil, err
 	}
 	for _, p := range refused.Problems {
 		if check.Blocks(p) {
 			s.say("%s", p.Text(language(s)))
 		}
 	}
-	return fmt.Errorf("run %s: it has %s; fix them first, see %s", dir, report.Count(refused.Problems, language(s)),
+	return nil, fmt.Errorf("run %s: it has %s; fix them first, see %s", dir, report.Count(refused.Problems, language(s)),
 		selectorOf(cmp.Or(o.as, dir), "").command("check"))
 }

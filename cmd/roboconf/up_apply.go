@@ -48,6 +48,9 @@ func (u *upRun) bring(ctx context.Context) error {
 
 // propose prints the plan, and asks whether it should be applied if the command wants that.
 func (u *upRun) propose(ctx context.Context) (api.Plan, error) {
+	if err := u.built(); err != nil {
+		return api.Plan{}, err
+	}
 	p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery())
 	if err != nil {
 		return p, err
@@ -177,8 +180,13 @@ func (u *upRun) offerBack(ctx context.Context) error {
 // reload lets the manager begin to apply changed files, and returns the number of their release. It returns 0 for
 // files that are invalid or equal to those that were applied last.
 func (u *upRun) reload(ctx context.Context) (release int) {
-	p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery())
-	failure, mended := "invalid files, nothing was changed: ", u.invalid != "" && err == nil
+	var p api.Plan
+	failure, err := "nothing was changed: ", u.buildStep(u.dir, u.out.say).runSaved(ctx)
+	if err == nil {
+		p, err = client.Get(ctx, u.c, api.GetPlan, u.planQuery())
+		failure = "invalid files, nothing was changed: "
+	}
+	mended := u.invalid != "" && err == nil
 	switch {
 	case err == nil && (p.Empty || p.Same) && mended:
 		u.out.say("the files are valid again, and equal to those that run")

@@ -30,7 +30,11 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 		return err
 	}
 	defer disconnect()
-	if err := o.checkFiles(s, dir); err != nil {
+	files, err := o.checkFiles(s, dir)
+	if err == nil && !o.back {
+		err = o.buildStep(dir, out.say).run(ctx, files)
+	}
+	if err != nil {
 		return err
 	}
 	c := d.Client

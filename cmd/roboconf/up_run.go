@@ -27,6 +27,7 @@ type upRun struct {
 	manager api.ManagerRequest
 	out     *upWriter
 	output  logPrinter
+	built   func() error // waits for the first build of the images
 
 	name      string        // of the application
 	recipes   string        // how they are executed
@@ -66,7 +67,7 @@ func (u *upRun) run(ctx context.Context) (err error) {
 	}
 	for ended := 0; ended < mostBrief; ended++ {
 		begun := time.Now()
-		if err = u.start(ctx); err == nil {
+		if err = u.awaitBuild(ctx, u.start(ctx)); err == nil {
 			err = u.connected(ctx)
 		}
 		if !errors.Is(err, api.ErrManagerEnded) {

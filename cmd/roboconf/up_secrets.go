@@ -15,6 +15,10 @@ func (u *upRun) askSecrets(ctx context.Context, names []string) error {
 	if managerHost(u.dir, u.environment) != "" {
 		of = u.out.of
 	}
+	names, err := shareSealingKeys(ctx, u.c, names)
+	if err != nil {
+		return err
+	}
 	var missing []string
 	for _, name := range names {
 		set := of.commandWith("secret set", shellword.Join(name))

@@ -40,6 +40,7 @@ type Run struct {
 	news     chan struct{}
 	over     string // why the run is over; "" while it is not
 	progress string // the last text about something that takes time
+	building int    // how many builds of images run
 	entries  []trace.Entry
 	lines    []live.Line
 	facts    map[string]live.Machine
@@ -72,6 +73,10 @@ type Deployment struct {
 	OverSSH    bool     // a browser needs a tunnel to the manager
 	// Changes reads what the environment changes in the model; nil on this host.
 	Changes func() Change
+	// Build gets the images of the saved files, before a plan is made for them; it may be nil.
+	Build func(ctx context.Context, progress func(string)) error
+	// ShareKeys gives the manager those of the missing secrets that are keys of sealed values; it may be nil.
+	ShareKeys func(ctx context.Context, missing []string) error
 	// Reopen opens the deployment again, with another manager.
 	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error)
 }
@@ -163,7 +168,7 @@ func (r *Run) pace(statuses []manager.Status) string {
 	defer r.mu.Unlock()
 	creating := slices.ContainsFunc(statuses, func(s manager.Status) bool { return s.Machine && s.State == lifecycle.Deploying })
 	switch {
-	case creating && r.progress != "":
+	case (creating || r.building > 0) && r.progress != "":
 		return r.progress
 	case r.status.Recipes == api.Simulated:
 		return "pretended"

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
+	"sync/atomic"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
@@ -56,7 +58,7 @@ func (r *Run) ProposeBack(ctx context.Context) (live.Plan, error) {
 }
 
 func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
-	p, err := client.Get(ctx, r.c, api.GetPlan, q)
+	p, err := r.buildAndPlan(ctx, q)
 	if err != nil {
 		return live.Plan{}, err
 	}
@@ -67,6 +69,44 @@ func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
 		}
 	}
 	return plan, nil
+}
+
+// buildAndPlan returns the plan for a query. A return needs no build, because its release has the images.
+func (r *Run) buildAndPlan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
+	if r.in.Build != nil && !q.Back {
+		if err := r.build(ctx); err != nil {
+			return api.Plan{}, err
+		}
+	}
+	return client.Get(ctx, r.c, api.GetPlan, q)
+}
+
+// build gets the images. From its first line on, the view shows its progress.
+func (r *Run) build(ctx context.Context) error {
+	count := func(n int) {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.building += n
+		r.notify()
+	}
+	var shown atomic.Bool
+	err := r.in.Build(ctx, func(text string) {
+		if r.report(strings.TrimSpace(text)); !shown.Swap(true) {
+			count(1)
+		}
+	})
+	if shown.Load() {
+		count(-1)
+	}
+	return err
+}
+
+// shareKeys lets the manager open the sealed values of a plan.
+func (r *Run) shareKeys(ctx context.Context, p api.Plan) error {
+	if r.in.ShareKeys == nil {
+		return nil
+	}
+	return r.in.ShareKeys(ctx, p.Missing)
 }
 
 // proposal is a plan with the query that it answers.
@@ -117,6 +157,9 @@ func (r *Run) restart(ctx context.Context, p proposal, progress func(string)) (l
 func (r *Run) Accept(accepted live.Plan) live.Work {
 	return func(ctx context.Context, progress func(string)) error {
 		p := accepted.Own.(proposal)
+		if err := r.shareKeys(ctx, p.Plan); err != nil {
+			return err
+		}
 		if restarts(p.Plan) {
 			if err := r.c.AwaitAgents(ctx, progress); err != nil {
 				return err

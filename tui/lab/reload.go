@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -17,7 +16,7 @@ import (
 // ProposeReload compares the deployment with its saved files, and notes which instances the plan upgrades.
 func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
 	q := api.PlanQuery{Restart: true, Live: true}
-	p, err := client.Get(ctx, r.c, api.GetPlan, q)
+	p, err := r.buildAndPlan(ctx, q)
 	if err != nil {
 		return live.Plan{}, err
 	}

@@ -44,6 +44,7 @@ type Application struct {
 // Options say which application is reached, and by which program.
 type Options struct {
 	Dir       string    // the folder of the application on this host
+	Lock      string    // the file with the last build of its images; it may be missing
 	Serve     string    // the command of the program that starts a gateway
 	Committed time.Time // orders programs with one version of the API
 	Quiet     bool      // ssh asks nothing, because the terminal shows something else

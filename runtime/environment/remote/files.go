@@ -3,7 +3,9 @@ package remote
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path"
@@ -47,16 +49,23 @@ func sendCopy(ctx context.Context, c *client.Client, copyTo func(context.Context
 }
 
 // copyModel writes the files that a manager needs to a folder, except for the environment and its targets.
-func copyModel(ctx context.Context, dir string, e environment.Environment, to string) error {
+func copyModel(ctx context.Context, dir, lock string, e environment.Environment, to string) error {
 	if err := template.CopyModel(ctx, dir, to, settingsFiles(e)...); err != nil {
 		return fmt.Errorf("copy %s: %w", dir, err)
+	}
+	text, err := os.ReadFile(lock)
+	if err == nil {
+		err = writeFile(to, template.LockFile, text)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("copy the result of the build: %w", err)
 	}
 	return copyRollout(dir, e.Name, to)
 }
 
 // copyTo writes the files that the manager needs to a folder, with the paths of its host.
 func (r *Application) copyTo(ctx context.Context, dir string) error {
-	if err := copyModel(ctx, r.Dir, r.env, dir); err != nil {
+	if err := copyModel(ctx, r.Dir, r.Lock, r.env, dir); err != nil {
 		return err
 	}
 	keys, there := path.Join(r.state.Root, "keys", r.folder()), path.Join(r.source(), ".roboconf")

@@ -19,6 +19,7 @@ import (
 // Named is the application that a command names.
 type Named struct {
 	Dir         string // its folder on this host; "" for none
+	Lock        string // see Options
 	Name        string // without a folder; "" for the only application of the manager
 	Environment string // "" if the command names none; then it changes nothing of an environment
 }
@@ -200,7 +201,7 @@ func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, erro
 func (m *Manager) copyTo(ctx context.Context, to string) error {
 	e, err := environment.Read(m.named.Dir, m.named.Environment)
 	if err == nil {
-		err = copyModel(ctx, m.named.Dir, e, to)
+		err = copyModel(ctx, m.named.Dir, m.named.Lock, e, to)
 	}
 	if err != nil {
 		return err
