@@ -100,7 +100,7 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 	}
 	defer done()
 	for waited := false; ; waited = true {
-		if there, err := e.Has(ctx, i.Tag); err != nil || there && (waited || !again) {
+		if _, current, err := e.ImageID(ctx, i); err != nil || current && (waited || !again) {
 			return i.Tag, err
 		}
 		err := e.make(ctx, i, progress)
@@ -149,6 +149,22 @@ func (e *Engine) Has(ctx context.Context, tag string) (bool, error) {
 		return false, fmt.Errorf("look for the image %s: %w", tag, err)
 	}
 	return false, nil
+}
+
+// ImageID returns the id of an image; "" if it is missing. It is not current then, and neither if it has packages on top
+// of an image of the user whose tag names other content by now. Prepare makes it again.
+func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool, err error) {
+	found, err := e.api.ImageInspect(ctx, i.Tag)
+	if absent(err) {
+		return "", false, nil
+	} else if err != nil {
+		return "", false, fmt.Errorf("look for the image %s: %w", i.Tag, err)
+	}
+	if i.Foreign() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" { // earlier versions set none
+		return found.ID, true, nil
+	}
+	base, _, err := e.ImageID(ctx, *i.On) // it is missing if only the result was loaded
+	return found.ID, err == nil && (base == "" || base == found.Config.Labels[labelBase]), err
 }
 
 // make gets a missing image in the first way that works.

@@ -19,14 +19,40 @@ import (
 
 // install creates an image by installing packages on another one.
 func (e *Engine) install(ctx context.Context, from string, i Image, progress Progress) error {
+	changes := imageChanges("machine", i.Packages)
+	if i.Foreign() != "" {
+		base, err := e.Config(ctx, from)
+		if err != nil {
+			return err
+		}
+		changes = append(changes, inherited(base, progress)...)
+	}
 	w, err := e.openBuildContainer(ctx, buildContainerName(i.Tag), from)
 	if err != nil {
 		return err
 	}
-	return errors.Join(w.install(ctx, i, progress), w.close(ctx))
+	return errors.Join(w.install(ctx, i, changes, progress), w.close(ctx))
 }
 
-func (w *buildContainer) install(ctx context.Context, i Image, progress Progress) error {
+// labelBase is the id of the image of the user on which packages were installed.
+const labelBase = "rbc.base"
+
+// inherited returns the Dockerfile instructions with what an image keeps of its base. Within double quotes, a backslash
+// escapes these three characters (processDoubleQuote in frontend/dockerfile/shell of BuildKit).
+func inherited(base ImageConfig, progress Progress) []string {
+	changes := []string{"LABEL " + labelBase + "=" + base.ID}
+	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`).Replace
+	for _, item := range base.Env {
+		if name, value, _ := strings.Cut(item, "="); strings.ContainsAny(item, "\r\n") {
+			progress.say("the variable %q of the image is left out, because it has several lines", name)
+		} else {
+			changes = append(changes, `ENV "`+escape(name)+`"="`+escape(value)+`"`)
+		}
+	}
+	return changes
+}
+
+func (w *buildContainer) install(ctx context.Context, i Image, changes []string, progress Progress) error {
 	way, err := aptconfig.FromHost(ctx, scratch)
 	if err != nil {
 		return err
@@ -61,7 +87,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, progress Progress
 	if i.ofHost() { // an image of the user may lack programs on purpose
 		fill = checked(fill)
 	}
-	return w.engine.importImage(ctx, i, imageChanges("machine", i.Packages), fill)
+	return w.engine.importImage(ctx, i, changes, fill)
 }
 
 // boot creates the folders that a system creates when it boots, because containers do not boot.
