@@ -141,6 +141,9 @@ func Arg(err error, name string) string {
 	return ""
 }
 
+// ArgUnbuilt is an argument of ErrRefused: the components whose images must be built before there is a plan.
+const ArgUnbuilt = "unbuilt"
+
 // ArgInstalls is an argument of ErrRestart: the host of the manager is created once the plan is approved. That plan does
 // not know which secrets and permissions it has.
 const ArgInstalls = "installs"

@@ -75,7 +75,7 @@ func (f *Record) completed(t *template.Template, dir string) (*template.Template
 	}
 	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 {
 		return nil, api.ErrRefused.Errorf("the image of %s is not built from these files; roboconf up, roboconf push and "+
-			"the workbench build it before they make a plan", api.Few(unbuilt))
+			"the workbench build it before they make a plan", api.Few(unbuilt)).With(api.ArgUnbuilt, api.Few(unbuilt))
 	}
 	return t.WithImages(l), nil
 }

@@ -82,7 +82,7 @@ func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 // addPlan gives a destination its steps, or the reason why it has none.
 func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machines api.MachineKind) (api.Plan, error) {
 	p, err := client.Get(ctx, c, api.GetPlan, api.PlanQuery{Choices: api.Choices{Machines: machines}})
-	if err != nil {
+	if err != nil && api.Arg(err, api.ArgUnbuilt) == "" { // the images are built when it is opened, then it has a plan
 		to.Off = err.Error()
 	}
 	to.Steps, to.Remarks = p.Lines, len(p.Lines)-p.Doable

@@ -32,6 +32,8 @@ type Run struct {
 	work     sync.WaitGroup
 	requests chan func(context.Context) error // of the event loop, executed in order
 	copied   chan struct{}                    // has a value after state was replaced
+	builder  chan struct{}                    // has a value while images are built
+	atEnd    func(func()) (stop func() bool)  // calls a function when the run ends
 	ending   sync.Once
 	tunnel   func() (*client.Tunnel, error) // opens it for the first link; it ends with the run
 	failedAt map[string]time.Time           // by path: the last failure in the timeline; it belongs to follow
@@ -40,7 +42,7 @@ type Run struct {
 	news     chan struct{}
 	over     string // why the run is over; "" while it is not
 	progress string // the last text about something that takes time
-	building int    // how many builds of images run
+	building bool   // progress is that of a build of images
 	entries  []trace.Entry
 	lines    []live.Line
 	facts    map[string]live.Machine
@@ -100,7 +102,8 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 		return nil, errors.Join(err, in.Disconnect())
 	}
 	following, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	r.cancel = cancel
+	r.cancel, r.builder = cancel, make(chan struct{}, 1)
+	r.atEnd = func(f func()) func() bool { return context.AfterFunc(following, f) }
 	r.tunnel = sync.OnceValues(func() (*client.Tunnel, error) { return r.c.OpenTunnel(following) })
 	opened := make(chan error, 1)
 	r.work.Go(func() { r.follow(following, opened) })
@@ -168,7 +171,7 @@ func (r *Run) pace(statuses []manager.Status) string {
 	defer r.mu.Unlock()
 	creating := slices.ContainsFunc(statuses, func(s manager.Status) bool { return s.Machine && s.State == lifecycle.Deploying })
 	switch {
-	case (creating || r.building > 0) && r.progress != "":
+	case (creating || r.building) && r.progress != "":
 		return r.progress
 	case r.status.Recipes == api.Simulated:
 		return "pretended"

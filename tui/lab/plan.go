@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
@@ -81,24 +80,31 @@ func (r *Run) buildAndPlan(ctx context.Context, q api.PlanQuery) (api.Plan, erro
 	return client.Get(ctx, r.c, api.GetPlan, q)
 }
 
-// build gets the images. From its first line on, the view shows its progress.
+// build gets the images. Builds take turns, because an older one must not replace the result of a newer one.
 func (r *Run) build(ctx context.Context) error {
-	count := func(n int) {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.building += n
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer r.atEnd(cancel)()
+	select {
+	case r.builder <- struct{}{}:
+		defer func() { <-r.builder }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer r.setBuilding(false)
+	return r.in.Build(ctx, func(text string) {
+		r.report(strings.TrimSpace(text))
+		r.setBuilding(true)
+	})
+}
+
+func (r *Run) setBuilding(building bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.building != building {
+		r.building = building
 		r.notify()
 	}
-	var shown atomic.Bool
-	err := r.in.Build(ctx, func(text string) {
-		if r.report(strings.TrimSpace(text)); !shown.Swap(true) {
-			count(1)
-		}
-	})
-	if shown.Load() {
-		count(-1)
-	}
-	return err
 }
 
 // shareKeys lets the manager open the sealed values of a plan.
