@@ -79,6 +79,7 @@ var shells = []string{
 	"runtime/agentd",
 	"runtime/api",
 	"runtime/broker",
+	"runtime/build",
 	"runtime/bus",
 	"runtime/deployment",
 	"runtime/environment",

@@ -1,0 +1,128 @@
+package build
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/fstest"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// fakeEngine gives all images one configuration.
+type fakeEngine struct {
+	config docker.ImageConfig
+	during func(context.Context) error // a build
+
+	mu     sync.Mutex
+	builds []docker.Build
+	pulls  []string
+	tags   []string
+}
+
+func (e *fakeEngine) Build(ctx context.Context, b docker.Build, tags func(string) []string, _ docker.Progress) (string, error) {
+	if e.during != nil {
+		return "", e.during(ctx)
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	id := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(b.Target)))
+	e.builds, e.tags = append(e.builds, b), append(e.tags, tags(id)...)
+	return id, nil
+}
+
+func (e *fakeEngine) Pull(_ context.Context, name, _ string, _ docker.Progress) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.pulls = append(e.pulls, name)
+	return nil
+}
+
+func (e *fakeEngine) Config(_ context.Context, name string) (docker.ImageConfig, error) {
+	config := e.config
+	config.ID = name
+	return config, nil
+}
+
+func (*fakeEngine) KeepTags(context.Context, string, int) error { return nil }
+
+type texts = map[string]string
+
+// fixture is a project whose components have an instance, unless their names begin with "unused".
+type fixture struct {
+	Request
+	t      *testing.T
+	engine *fakeEngine
+	store  secret.Store
+	shell  texts
+}
+
+func newFixture(t *testing.T, recipes, files texts) *fixture {
+	t.Helper()
+	var graph, instances string
+	all := texts{"Dockerfile": "FROM scratch\nCOPY . .\n"}
+	maps.Copy(all, files)
+	for _, name := range slices.Sorted(maps.Keys(recipes)) {
+		graph += fmt.Sprintf("%[1]s-vm {\n installer: target;\n children: %[1]s;\n}\n%[1]s {\n installer: script;\n}\n", name)
+		if !strings.HasPrefix(name, "unused") {
+			instances += fmt.Sprintf("instance of %[1]s-vm {\n name: %[1]s;\n instance of %[1]s {\n name: it;\n }\n}\n", name)
+		}
+		all["roboconf/graph/"+name+"/recipe.properties"] = recipes[name]
+	}
+	all["roboconf/graph/main.graph"], all["roboconf/instances/main.instances"] = graph, instances
+	all["roboconf/descriptor/application.properties"] = "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+		"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n"
+	dir, fsys := realPath(t.TempDir()), fstest.MapFS{}
+	for name, text := range all {
+		fsys[filepath.Join("shop", name)] = &fstest.MapFile{Data: []byte(text)}
+	}
+	f := &fixture{t: t, shell: texts{}, engine: &fakeEngine{config: docker.ImageConfig{Cmd: []string{"serve"}}}}
+	f.store = secret.Store{Dir: filepath.Join(dir, "secrets"), Key: filepath.Join(dir, "key")}
+	f.Request = Request{
+		Project: filepath.Join(dir, "shop"), Source: filepath.Join(dir, "shop/roboconf"), Seal: f.store.Seal,
+		Shell:    func(name string) (string, bool) { value, set := f.shell[name]; return value, set },
+		Allow:    func(uses []trust.Use) error { return &trust.Needed{Uses: uses} },
+		Progress: func(string) {},
+	}
+	written := os.CopyFS(dir, fsys)
+	var err error
+	if f.Template, err = template.Read(f.Source); errors.Join(written, err) != nil {
+		t.Fatal(written, err)
+	}
+	return f
+}
+
+func (f *fixture) lock() template.Lock {
+	f.t.Helper()
+	lock, err := Run(f.t.Context(), f.engine, f.Request)
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	return lock
+}
+
+// program returns the program of the component web, and whether it is sealed.
+func (f *fixture) program() (p program.Program, sealed bool) {
+	f.t.Helper()
+	stored := f.lock().Components["web"].Properties[variablePrefix+program.Variable("web")]
+	value, _, err := secret.Resolve(stored, f.store.Value)
+	if err == nil {
+		p, err = program.Decode(value)
+	}
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	return p, value != stored
+}
