@@ -68,7 +68,9 @@ type Builder struct {
 }
 
 // Build builds an image, gives it the tags for its id, and returns that id. An unchanged build has the same id.
-func (b *Builder) Build(ctx context.Context, q Build, tags func(id string) []string, progress Progress) (string, error) {
+func (b *Builder) Build(
+	ctx context.Context, q Build, tags func(id string) []string, progress Progress,
+) (string, error) {
 	b.found.Do(func() { b.kind = b.findBuilder(ctx) })
 	var files *dockerfile.Context
 	var err error
@@ -142,7 +144,9 @@ func (e *Engine) isPodman(ctx context.Context) bool {
 // interruptGrace is how long a builder may take to cancel its build.
 const interruptGrace = 5 * time.Second
 
-func (b *Builder) buildByCommand(ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog) error {
+func (b *Builder) buildByCommand(
+	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
+) error {
 	if b.kind == oldClient && len(q.Contexts) > 0 {
 		return errors.New("this docker command has no further build contexts; " + buildxAdvice)
 	}

@@ -46,7 +46,8 @@ func TestAFailedBuildLeadsToItsLine(t *testing.T) {
 func TestCachedStepsAreNoProgress(t *testing.T) {
 	var lines []string
 	log := newBuildLog(nil, func(text string) { lines = append(lines, text) })
-	_, _ = io.WriteString(log, "#1 [internal] load .dockerignore\n#5 [2/3] COPY . .\n#5 CACHED\n#6 [3/3] RUN make\n#6 1.0 cc a.c\n")
+	_, _ = io.WriteString(log, "#1 [internal] load .dockerignore\n#5 [2/3] COPY . .\n#5 CACHED\n"+
+		"#6 [3/3] RUN make\n#6 1.0 cc a.c\n")
 	if log.report(true); !slices.Equal(lines, []string{"[3/3] RUN make", "  cc a.c"}) {
 		t.Errorf("got %q", lines)
 	}

@@ -96,8 +96,8 @@ func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progr
 	return e.pullFor(ctx, Image{Tag: name, Pull: name}, wanted, progress)
 }
 
-// KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until a number of them is left. The engine
-// keeps an image that a container uses.
+// KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until a number of them is left. The
+// engine keeps an image that a container uses.
 func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
 	repository, _, _ := strings.Cut(prefix, ":")
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", repository)})

@@ -28,8 +28,8 @@ type Context struct {
 	matcher *patternmatcher.PatternMatcher
 }
 
-// Open reads a Dockerfile with its ignore file: its own one, else that of the context (Docker's manual, "Build context").
-// hidden is a folder that is ignored too, if it is below the context. All paths are absolute.
+// Open reads a Dockerfile with its ignore file: its own one, else that of the context (Docker's manual, "Build
+// context"). hidden is a folder that is ignored too, if it is below the context. All paths are absolute.
 func Open(dir, file, hidden string) (*Context, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

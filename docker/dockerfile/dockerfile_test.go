@@ -13,7 +13,9 @@ import (
 
 func TestWhatADockerfileCopies(t *testing.T) {
 	f := Parse("FROM a\nRUN <<END\nCOPY . .\nEND\nCOPY --from=b secret /\ncopy [\"./src/a\", \"*.json\", \"/app/\"]\n")
-	for name, want := range map[string]bool{"src": true, "src/a/b": true, "p.json": true, "src/b": false, "secret": false} {
+	for name, want := range map[string]bool{
+		"src": true, "src/a/b": true, "p.json": true, "src/b": false, "secret": false,
+	} {
 		if f.Copies(name) != want {
 			t.Errorf("%s: want %v", name, want)
 		}

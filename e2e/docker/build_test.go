@@ -46,7 +46,9 @@ func (p dockerfileProject) build(instructions string, tags ...string) (string, e
 		p.t.Fatal(err)
 	}
 	p.write("Dockerfile", "FROM "+base+"\n"+instructions)
-	q := docker.Build{Context: p.dir, Dockerfile: filepath.Join(p.dir, "Dockerfile"), Hidden: filepath.Join(p.dir, "roboconf")}
+	q := docker.Build{
+		Context: p.dir, Dockerfile: filepath.Join(p.dir, "Dockerfile"), Hidden: filepath.Join(p.dir, "roboconf"),
+	}
 	return p.builder.Build(p.t.Context(), q, func(id string) []string {
 		tags = append(tags, p.tag(id))
 		p.t.Cleanup(func() {
@@ -79,7 +81,8 @@ func TestABuildSeesTheProjectWithoutItsModel(t *testing.T) {
 				t.Errorf("after an edit of the model: %s, not %s; %v", again, first, err)
 			}
 			_, err = p.build("ENV A=b\nRUN echo why$A; exit 3\n")
-			if failed, is := errors.AsType[*docker.BuildError](err); !is || failed.Line != 3 || !slices.Contains(failed.Output, "whyb") {
+			failed, is := errors.AsType[*docker.BuildError](err)
+			if !is || failed.Line != 3 || !slices.Contains(failed.Output, "whyb") {
 				t.Errorf("a failing step: %#v", err)
 			}
 			second, err := p.build("ENV A=" + p.name + "\n")
@@ -105,7 +108,8 @@ func TestPackagesKeepTheVariablesAndFollowTheirBase(t *testing.T) {
 	if _, err := e.Prepare(t.Context(), i, nil); err != nil {
 		t.Fatal(err)
 	}
-	if got := run(t, e, i.Tag, "sh", "-c", `printf '%s\n' "$ODD" "$PATH"`); !strings.HasPrefix(got, `a "b" $c \d`+"\n/opt/bin:") {
+	got := run(t, e, i.Tag, "sh", "-c", `printf '%s\n' "$ODD" "$PATH"`)
+	if !strings.HasPrefix(got, `a "b" $c \d`+"\n/opt/bin:") {
 		t.Errorf("its variables are %q", got)
 	}
 	if _, current, err := e.ImageID(t.Context(), i); !current {

@@ -40,8 +40,8 @@ func (s Store) Seal(value string) (string, error) {
 	return "${" + Sealed + ":" + name + ":" + base64.RawURLEncoding.EncodeToString(sealed) + "}", nil
 }
 
-// sealingKey returns the key of this user. It is derived from the random key of the store, so that processes agree on it
-// without a lock, and so that the keys of several users have different names on the host of a manager.
+// sealingKey returns the key of this user. It is derived from the random key of the store, so that processes agree on
+// it without a lock, and so that the keys of several users have different names on the host of a manager.
 func (s Store) sealingKey() (name, key string, err error) {
 	own, err := os.ReadFile(s.Key)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -52,9 +52,11 @@ func TestTheCommandIsMergedWithTheImage(t *testing.T) {
 func TestVariablesComeFromAllSourcesAndAreSealed(t *testing.T) {
 	f := newFixture(t, texts{
 		"web": "image = a\nenv.A = $A\nenv.B = ${B}\nenv.C = ${NONE}${OTHER:-c}\nenv-pass = GONE, D\n" +
-			"env-files = a.env, optional:none.env, raw:b.env\nfile./run/secrets/db = file:db\nfile-mode./run/secrets/db = 0400\n",
+			"env-files = a.env, optional:none.env, raw:b.env\n" +
+			"file./run/secrets/db = file:db\nfile-mode./run/secrets/db = 0400\n",
 	}, texts{
-		".env": "A=dotenv\nB=dotenv\nD=d\n", "a.env": "A=lost\nAPI_TOKEN=\"long-$B\"\n", "b.env": "RAW=\"$B\"\n", "db": "password1\n",
+		".env": "A=dotenv\nB=dotenv\nD=d\n", "a.env": "A=lost\nAPI_TOKEN=\"long-$B\"\n",
+		"b.env": "RAW=\"$B\"\n", "db": "password1\n",
 	})
 	f.shell["A"], f.engine.config.Env = "shell", []string{"GONE=1", "PATH=/bin"}
 	p, sealed := f.program()
@@ -65,7 +67,8 @@ func TestVariablesComeFromAllSourcesAndAreSealed(t *testing.T) {
 	})
 	same(t, "sealed", sealed, true)
 	same(t, "a second lock", f.lock(), f.lock())
-	same(t, "notes", f.lock().Notes, []string{"the variable NONE is not set, so it is empty  roboconf/graph/web/recipe.properties:4"})
+	same(t, "notes", f.lock().Notes,
+		[]string{"the variable NONE is not set, so it is empty  roboconf/graph/web/recipe.properties:4"})
 	f.Environment = "prod"
 	if p, _ := f.program(); !slices.Contains(p.Env, "B=") {
 		t.Errorf("an environment has read .env: %q", p.Env)
@@ -74,12 +77,17 @@ func TestVariablesComeFromAllSourcesAndAreSealed(t *testing.T) {
 
 func TestTheHealthCheckIsMergedByField(t *testing.T) {
 	for keys, want := range map[string][]string{
-		"": {"bash", "-c", "own"}, "health = a || b": {"/bin/sh", "-c", "a || b"}, `health = ["a"]`: {"a"}, "health = none": nil,
+		"": {"bash", "-c", "own"}, "health = a || b": {"/bin/sh", "-c", "a || b"},
+		`health = ["a"]`: {"a"}, "health = none": nil,
 	} {
 		f := newFixture(t, texts{"web": "image = a\nhealth.timeout = 7s\n" + keys}, nil)
 		f.engine.config.Shell = []string{"bash", "-c"}
-		f.engine.config.Health = docker.HealthCheck{Test: []string{"CMD-SHELL", "own"}, Interval: time.Second, Timeout: time.Second}
-		check := &program.Health{Args: want, Interval: time.Second, Timeout: 7 * time.Second, Retries: 3, StartInterval: 5 * time.Second}
+		f.engine.config.Health = docker.HealthCheck{
+			Test: []string{"CMD-SHELL", "own"}, Interval: time.Second, Timeout: time.Second,
+		}
+		check := &program.Health{
+			Args: want, Interval: time.Second, Timeout: 7 * time.Second, Retries: 3, StartInterval: 5 * time.Second,
+		}
 		if want == nil {
 			check = nil
 		}
@@ -89,8 +97,8 @@ func TestTheHealthCheckIsMergedByField(t *testing.T) {
 }
 
 func TestThePropertiesOfAMachine(t *testing.T) {
-	f := newFixture(t, texts{"web": "image = a\nports = ${P:-8080}:80, 53/udp\nhostname = h\naliases = y, x\nlabel.a.b = c\n" +
-		"volumes = ./src:/app:ro, /app/node_modules, data:/db:nocopy\noption.tmpfs = /tmp\n"}, nil)
+	f := newFixture(t, texts{"web": "image = a\nports = ${P:-8080}:80, 53/udp\nhostname = h\naliases = y, x\n" +
+		"label.a.b = c\nvolumes = ./src:/app:ro, /app/node_modules, data:/db:nocopy\noption.tmpfs = /tmp\n"}, nil)
 	f.engine.config.Volumes = []string{"/db/", "/logs", "/tmp"}
 	got := f.lock().Components["web"].Properties
 	delete(got, variablePrefix+program.Variable("web"))
@@ -115,7 +123,8 @@ func TestBuildsAreSharedAndOrdered(t *testing.T) {
 	same(t, "pulls", e.pulls, []string{"db"})
 	same(t, "components", len(lock.Components), 4)
 	same(t, "image of cron", lock.Components["cron"].Properties[model.DockerImage], "roboconf/shop.web:lab-e3b0c44298fc")
-	same(t, "tags", e.tags[1:], []string{"roboconf/shop.web:lab-e3b0c44298fc", "shop", "roboconf/shop.worker:lab-e3b0c44298fc"})
+	same(t, "tags", e.tags[1:],
+		[]string{"roboconf/shop.web:lab-e3b0c44298fc", "shop", "roboconf/shop.worker:lab-e3b0c44298fc"})
 	same(t, "may have images", MayHaveImages(f.Source), true)
 }
 
@@ -156,7 +165,8 @@ func TestFailuresAreSaidInWords(t *testing.T) {
 }
 
 func TestABuildOutsideOfTheProjectNeedsTrust(t *testing.T) {
-	f := newFixture(t, texts{"web": "build = .\nbuild.secret.a = file:link\nenv-files = ../b.env"}, texts{"../a": "", "../b.env": ""})
+	f := newFixture(t, texts{"web": "build = .\nbuild.secret.a = file:link\nenv-files = ../b.env"},
+		texts{"../a": "", "../b.env": ""})
 	around := filepath.Dir(f.Project)
 	if err := os.Symlink("../a", filepath.Join(f.Project, "link")); err != nil {
 		t.Fatal(err)

@@ -104,7 +104,8 @@ func (c *component) readVolumes() {
 		if v.NoCopy {
 			options = append(options, "nocopy")
 		}
-		c.container[model.DockerMountPrefix+folder] = strings.TrimSuffix(v.Source+":"+folder+":"+strings.Join(options, ","), ":")
+		item := v.Source + ":" + folder + ":" + strings.Join(options, ",")
+		c.container[model.DockerMountPrefix+folder] = strings.TrimSuffix(item, ":")
 	}
 }
 

@@ -32,7 +32,9 @@ type fakeEngine struct {
 	tags   []string
 }
 
-func (e *fakeEngine) Build(ctx context.Context, b docker.Build, tags func(string) []string, _ docker.Progress) (string, error) {
+func (e *fakeEngine) Build(
+	ctx context.Context, b docker.Build, tags func(string) []string, _ docker.Progress,
+) (string, error) {
 	if e.during != nil {
 		return "", e.during(ctx)
 	}

@@ -27,8 +27,8 @@ func isBelow(dir, name string) bool {
 	return err == nil && filepath.IsLocal(rest)
 }
 
-// workTree returns the work tree of git that has a project, else the project. A home folder does not count, because some
-// users keep their settings in git.
+// workTree returns the work tree of git that has a project, else the project. A home folder does not count, because
+// some users keep their settings in git.
 func workTree(project string) string {
 	home, _ := os.UserHomeDir() // then only the root ends the search
 	for dir := project; dir != filepath.Dir(dir) && dir != realPath(home); dir = filepath.Dir(dir) {
@@ -125,7 +125,8 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 			names = append(names[:mostIgnored], fmt.Sprintf("and %d more", more))
 		}
 		if len(names) > 0 {
-			p.notes = append(p.notes, fmt.Sprintf("the image of %s takes files that git ignores: %s  .dockerignore keeps them out",
+			p.notes = append(p.notes, fmt.Sprintf(
+				"the image of %s takes files that git ignores: %s  .dockerignore keeps them out",
 				c.name, strings.Join(names, ", ")))
 		}
 	}

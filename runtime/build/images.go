@@ -26,7 +26,8 @@ const KeptImages = 25
 // need is a component whose image must exist first, with the key that says so.
 type need struct{ key, component string }
 
-// remoteContext matches the contexts that a builder fetches (IsGitURL and IsURL in builder/remotecontext/urlutil of moby).
+// remoteContext matches the contexts that a builder fetches (IsGitURL and IsURL in builder/remotecontext/urlutil of
+// moby).
 var remoteContext = regexp.MustCompile(`^([a-z][a-z0-9+-]*://|git@|github\.com/)`)
 
 // readImage reads where the image comes from.
@@ -77,7 +78,8 @@ func (p *project) builderOf(name string) string {
 
 func (c *component) readDockerfile() {
 	b := c.build
-	if b.Context, b.Dockerfile = c.value(image.KeyBuild), c.value(image.KeyDockerfile); remoteContext.MatchString(b.Context) {
+	b.Context, b.Dockerfile = c.value(image.KeyBuild), c.value(image.KeyDockerfile)
+	if remoteContext.MatchString(b.Context) {
 		if filepath.IsAbs(b.Dockerfile) {
 			c.path(b.Dockerfile, &c.buildReads)
 		}
@@ -148,8 +150,8 @@ func slug(text string) string {
 	return strings.TrimPrefix(fmt.Sprintf("%s-%x", strings.TrimRight(plain[:min(40, len(plain))], "-"), sum[:3]), "-")
 }
 
-// tagPrefix returns the name of a built image without its id. Each environment has its own tags, so that the builds of a
-// lab remove no image of a release.
+// tagPrefix returns the name of a built image without its id. Each environment has its own tags, so that the builds of
+// a lab remove no image of a release.
 func (c *component) tagPrefix() string {
 	return "roboconf/" + slug(c.Template.Name) + "." + slug(c.name) + ":" + slug(cmp.Or(c.Environment, "lab")) + "-"
 }

@@ -75,7 +75,8 @@ func (c *component) user(key string) string {
 	return user
 }
 
-// words returns a command; nil if the key is missing. A line is split after interpolation, as by ShellCommand of compose-go.
+// words returns a command; nil if the key is missing. A line is split after interpolation, as by ShellCommand of
+// compose-go.
 func (c *component) words(key string) []string {
 	if !c.has(key) {
 		return nil

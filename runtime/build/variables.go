@@ -127,8 +127,8 @@ func (c *component) readEnv() {
 	c.program.Unset = slices.Compact(slices.Sorted(slices.Values(c.program.Unset)))
 }
 
-// readEnvFile adds the variables of an item of env-files. Its values see the variables of the project, then those of the
-// recipe, then those of earlier files (resolveEnvironment in compose-go).
+// readEnvFile adds the variables of an item of env-files. Its values see the variables of the project, then those of
+// the recipe, then those of earlier files (resolveEnvironment in compose-go).
 func (c *component) readEnvFile(item string, own map[string]string) {
 	item, optional := strings.CutPrefix(item, image.Optional)
 	item, raw := strings.CutPrefix(item, image.Raw)
@@ -187,7 +187,8 @@ func parseRaw(text string, lookup func(string) (string, bool)) map[string]string
 // shortestSecret keeps common words from being masked.
 const shortestSecret = 8
 
-var secretName = regexp.MustCompile(`(?i)pass(word|wd|phrase)|secret|token|credential|(^|_)(pass|pwd?|salt)($|_)|key($|_base)`)
+var secretName = regexp.MustCompile(
+	`(?i)pass(word|wd|phrase)|secret|token|credential|(^|_)(pass|pwd?|salt)($|_)|key($|_base)`)
 
 // secretsIn returns the values that look like secrets by their names, and the passwords in addresses, sorted.
 func secretsIn(values map[string]string) (list []string) {
