@@ -348,7 +348,7 @@ var mayReach = []importRule{
 		runtime/plugin/mounts
 		runtime/target/embedded runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
 	{"runtime/platform/cluster", "cmd passes the engines in; images have the names of a lab", platformTypes + engine + `
-		docker docker/aptconfig docker/hostimage internal/proxy runtime/platform/join runtime/target/cloud
+		docker docker/aptconfig docker/dockerfile docker/hostimage internal/proxy runtime/platform/join runtime/target/cloud
 		runtime/target/cluster runtime/target/userdata`},
 	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + "docker/..."},
 	{"runtime/platform/join", "it serves the machines of any provider", platformTypes + `
