@@ -6,14 +6,17 @@ import (
 	"path/filepath"
 
 	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // fromCompose creates an application from a Compose file, and prints what could not be converted.
 func (o newOptions) fromCompose(ctx context.Context, s streams, dir string) error {
-	from := compose.Source{Files: o.compose, Root: deployment.ProjectOf(filepath.Clean(dir)), Model: dir}
+	from := compose.Source{Files: o.compose, Root: dir, Model: dir}
+	if filepath.Base(dir) == workspace.ModelFolder {
+		from.Root = filepath.Join(dir, "..")
+	}
 	app, err := readCompose(ctx, s, from, filepath.Base(dir))
 	if err != nil {
 		return err

@@ -45,7 +45,7 @@ func (c *conversion) convertBuild(s *service) {
 	}
 	s.set(image.KeyTarget, b.Target)
 	s.set(image.KeyBuildNetwork, b.Network)
-	s.assign(image.KeyBuildArg, image.KeyBuildPass, b.Args)
+	c.assign(s, image.KeyBuildArg, image.KeyBuildPass, b.Args)
 	for _, name := range sortedKeys(b.AdditionalContexts) {
 		value, _ := c.pathOf(b.AdditionalContexts[name])
 		if other := c.contextService(value); other != nil {
@@ -101,7 +101,7 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 	}
 	args := map[string]string{}
 	for name, value := range s.Build.Args {
-		if value != nil && *value != passMark {
+		if value != nil {
 			args[name] = c.resolve(*value)
 		}
 	}

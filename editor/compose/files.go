@@ -113,6 +113,8 @@ func (c *conversion) noteFiles() {
 	}
 }
 
+const resolvedNow = "the model has the value that its variables have now; after they change, convert again"
+
 // noteVariables reports the variables that a plan will lack, and those that were replaced now.
 func (c *conversion) noteVariables() {
 	advice := "set it in .env or in the shell"
@@ -143,8 +145,7 @@ func (c *conversion) noteVariables() {
 				return
 			}
 			key := strings.ReplaceAll(tree.NewPath(parts[2:]...).String(), ".[]", "")
-			c.noteAt(Position{f.name, scalar.Line}, tree.Path(parts[1]).String(), Changed, key,
-				"the model has the value that its variables have now; after they change, convert again")
+			c.noteAt(Position{f.name, scalar.Line}, tree.Path(parts[1]).String(), Changed, key, resolvedNow)
 		})
 	}
 }

@@ -33,8 +33,9 @@ type reader struct {
 	missing map[string]bool
 	// foreign are the variables whose values only an included file has.
 	foreign map[string]bool
-	// last is the text of the latest substitution.
-	last string
+	// last is the text of the latest substitution, and included has the variables that include gave to its file.
+	last     string
+	included template.Mapping
 	// paths are those that the library must not resolve, see keepPath.
 	paths []writtenPath
 }
@@ -142,7 +143,7 @@ func (r *reader) options(o *loader.Options) {
 	o.ResourceLoaders = []loader.ResourceLoader{others{r.dir, r.lines}}
 	o.SkipResolveEnvironment, o.SkipResolveLabels = true, true // these files may be missing here
 	o.Interpolate.Substitute = func(text string, values template.Mapping) (string, error) {
-		r.last = text
+		r.last, r.included = text, values
 		return r.substitute(text, values)
 	}
 	o.Interpolate.TypeCastMapping = r.casts(o.Interpolate.TypeCastMapping)

@@ -7,7 +7,8 @@ import (
 
 func TestThePortOfADockerfile(t *testing.T) {
 	for text, want := range map[string]string{
-		"FROM x\nEXPOSE 3000":                                  "ports = 3000:3000\nenv.PORT\nbuild = .\nbuild.dockerfile\nrestart = always",
+		"FROM x\nEXPOSE 3000": "" +
+			"ports = 3000:3000\nenv.PORT\nbuild = .\nbuild.dockerfile\nrestart = always",
 		"FROM x\r\nexpose 80/tcp \\\r\n# c\r\n 8080 53/udp":    "ports = 8081:80, 8080:8080, 8053:53/udp",
 		"FROM x AS a\nEXPOSE 1111\nFROM y\nEXPOSE 2222":        "ports = 2222:2222",
 		"FROM x AS A\nEXPOSE 1111\nFROM a\nCMD b":              "ports = 1111:1111",

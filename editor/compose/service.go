@@ -37,7 +37,7 @@ func (c *conversion) convert(s *service) {
 	c.convertHealth(s)
 	c.convertLifecycle(s)
 	for _, name := range sortedKeys(s.Labels) {
-		s.put(image.KeyLabel+name, strings.TrimPrefix(s.Labels[name], passMark))
+		s.put(image.KeyLabel+c.resolve(name), s.Labels[name])
 	}
 	c.tellFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
 }
@@ -48,16 +48,27 @@ func (s *service) setFlag(key string, on bool) {
 	}
 }
 
-// assign sets a key for each variable with a value, and lists the others in the key pass.
-func (s *service) assign(prefix, pass string, variables types.MappingWithEquals) {
+// assign sets a key for each variable with a value, and lists the others in the key pass. Names are part of the
+// structure, so variables in them are replaced.
+func (c *conversion) assign(s *service, prefix, pass string, variables types.MappingWithEquals) {
 	var passed []string
-	for _, name := range sortedKeys(variables) {
-		switch value := variables[name]; {
-		case name == "":
-		case value == nil || *value == passMark:
-			passed = append(passed, name)
+	for _, written := range sortedKeys(variables) {
+		name, included := strings.CutSuffix(written, passMark)
+		name, inName, assigned := strings.Cut(c.resolve(name), "=")
+		switch value := variables[written]; {
+		case name == "" || included && variables[name] != nil:
+		case value != nil:
+			s.put(prefix+name, strings.TrimSuffix(*value, passMark))
+		case assigned:
+			s.put(prefix+name, literal(inName))
 		default:
-			s.put(prefix+name, *value)
+			passed = append(passed, name)
+			if _, known := c.lookup(name); included && !known {
+				c.noteForeign(c.lines.find(s.Name, "environment"), name)
+			}
+		}
+		if hasVariable(written) {
+			c.note(s.Name, Changed, "environment", "%s: %s", written, resolvedNow)
 		}
 	}
 	s.set(pass, list(passed))
@@ -110,7 +121,7 @@ func (c *conversion) convertEnvironment(s *service) {
 		files = append(files, name)
 	}
 	s.set(image.KeyEnvFiles, list(files))
-	s.assign(image.KeyEnv, image.KeyEnvPass, s.Environment)
+	c.assign(s, image.KeyEnv, image.KeyEnvPass, s.Environment)
 }
 
 // idleCommand matches the commands that only keep a container alive.
@@ -142,8 +153,8 @@ func (c *conversion) convertPorts(s *service) {
 	for _, exposed := range s.Expose {
 		s.port = cmp.Or(s.port, portNumber(exposed))
 	}
-	words := slices.DeleteFunc(slices.Concat(s.Entrypoint, s.Command), func(word string) bool { return word == lineMark })
-	line := strings.Join(strings.Fields(strings.NewReplacer(`"`, "", "'", "").Replace(strings.Join(words, " "))), " ")
+	line := strings.Join(slices.Concat(s.Entrypoint, s.Command), " ")
+	line = strings.Join(strings.Fields(strings.NewReplacer(`"`, "", "'", "", lineMark, "").Replace(line)), " ")
 	if len(s.Ports)+len(s.Expose) > 0 && idleCommand.MatchString(line) && s.HealthCheck == nil {
 		s.set(load.KeyReady, "none")
 	}

@@ -118,6 +118,10 @@ func TestKeysOfAService(t *testing.T) {
 			"build.dockerfile = D\nbuild.target = t\nbuild.arg.A = $TOKEN\nbuild.pass = FROM_SHELL\nbuild.secret.s = file:s.txt",
 		`build: {context: sub, dockerfile_inline: FROM x}`: "" +
 			"build.dockerfile = ../roboconf/graph/Web/Dockerfile",
+		`build: {additional_contexts: ["a=${A:-x}", "b=docker-image://y"]}`: "" +
+			"build.context.a = ${A:-x}\nbuild.context.b = docker-image://y",
+		`labels: ["r.${N:-a}.rule=$B"], environment: ["V_${N:-a}=$B"]`: "" +
+			"label.r.a.rule = $B\nenv.V_a = $B",
 		`build: "https://example.org/a.git#main"`: "build = https://example.org/a.git#main",
 	} {
 		t.Run(service, func(t *testing.T) {

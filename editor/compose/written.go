@@ -18,29 +18,28 @@ import (
 // The library replaces variables before it merges and validates files. It calls the cast of a key right after the
 // substitution of its value (compose-go, interpolation.go), so the casts of this file can give back what was written.
 
-// The keys of a service that keep their variables, by the form of their values.
+// The keys of a service that keep their variables, by the form of their values. No key may match two of them, because
+// the library tries them in any order; * also matches the items of a list.
 var (
 	writtenTexts = strings.Fields(`image user working_dir hostname container_name stop_signal platform runtime
-		environment.* labels.* command.[] entrypoint.[] healthcheck.test healthcheck.test.[] networks.*.aliases.[]
+		labels.* command.[] entrypoint.[] healthcheck.test healthcheck.test.[] networks.*.aliases.[]
 		build.dockerfile build.target build.network build.args.* ports.[].published volumes.[].target
 		cap_add.[] group_add.[] security_opt.[] tmpfs tmpfs.[] dns dns.[] dns_search dns_search.[] dns_opt.[]`)
-	writtenAssignments = strings.Fields("environment.[] labels.[] build.args.[]")
-	writtenLines       = strings.Fields("command entrypoint")
-	writtenPaths       = strings.Fields(`build build.context build.additional_contexts.*
-		env_file env_file.[] env_file.[].path`)
-	writtenOthers = strings.Fields("ports.[] volumes.[] volumes.[].source")
+	writtenLines  = strings.Fields("command entrypoint")
+	writtenPaths  = strings.Fields(`build build.context env_file env_file.[] env_file.[].path`)
+	writtenOthers = strings.Fields("environment.* build.additional_contexts.* ports.[] volumes.[] volumes.[].source")
 )
 
 // keepsVariables reports whether the variables of a key of a service stay as written.
 func keepsVariables(key tree.Path) bool {
-	keys := slices.Concat(writtenTexts, writtenAssignments, writtenLines, writtenPaths, writtenOthers)
+	keys := slices.Concat(writtenTexts, writtenLines, writtenPaths, writtenOthers)
 	return slices.ContainsFunc(keys, func(pattern string) bool { return key.Matches(tree.Path(pattern)) })
 }
 
 const (
 	// lineMark is the first word of a command that was written as one string, which is the second word.
 	lineMark = "\x00line"
-	// passMark is the value of a variable that was listed without one.
+	// passMark ends a text that the library must not take for the name of a variable.
 	passMark = "\x00pass"
 	// pathMark begins the last element of a path, before its index in reader.paths.
 	pathMark = "\x00path"
@@ -63,7 +62,8 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 		return paths
 	}
 	add(append(ofServices(writtenTexts...), "configs.*.content"), func(string) any { return r.last })
-	add(ofServices(writtenAssignments...), r.keepAssignment)
+	add(ofServices("environment.*"), r.keepVariable)
+	add(ofServices("build.additional_contexts.*"), r.keepContext)
 	add(ofServices(writtenLines...), func(string) any { return []any{lineMark, r.last} })
 	add(append(ofServices(writtenPaths...), "secrets.*.file", "configs.*.file"), func(value string) any {
 		return r.keepPath(r.last, value)
@@ -73,17 +73,21 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 	return casts
 }
 
-// keepAssignment keeps the value of NAME=VALUE. The name is part of the structure.
-func (r *reader) keepAssignment(resolved string) any {
-	name, _, assigned := strings.Cut(resolved, "=")
-	_, value, written := strings.Cut(r.last, "=")
-	switch {
-	case !assigned:
-		return name + "=" + passMark
-	case !written:
-		return literal(resolved)
+// keepVariable keeps a value or an item of environment. The library would give an item without a value the one that an
+// included file has, so such a name gets passMark.
+func (r *reader) keepVariable(string) any {
+	if _, known := r.included(r.last); known {
+		return r.last + passMark
 	}
-	return name + "=" + value
+	return r.last
+}
+
+var contextName = regexp.MustCompile(`^[\w.:/-]+=`)
+
+// keepContext keeps a value or an item of additional_contexts.
+func (r *reader) keepContext(resolved string) any {
+	name := contextName.FindString(r.last)
+	return name + r.keepPath(strings.TrimPrefix(r.last, name), strings.TrimPrefix(resolved, name))
 }
 
 // keepPort returns the long syntax of the first port of an item, which carries the whole item.

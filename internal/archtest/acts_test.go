@@ -28,6 +28,8 @@ var withoutRoute = map[string]string{
 	"packages: upgrade": onFiles, "packages: restore": onFiles, "packages: remove": onFiles,
 	"learn: check": onFiles, "learn: list": onFiles, "learn: pack": onFiles, "learn: unpack": onFiles,
 
+	"init: init": onFiles,
+
 	"login: logout": onHost,
 
 	"image: image": onHost, "image: build": onHost, "image: list": onHost, "image: load": onHost,

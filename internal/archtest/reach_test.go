@@ -78,7 +78,7 @@ var mayReach = []importRule{
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + yaml + `
 		catalogue/... editor/compose editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
-		internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
+		editor/workspace internal/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
 		docs/reference
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
