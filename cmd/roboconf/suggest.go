@@ -15,7 +15,7 @@ import (
 
 // usualWords are the commands of similar tools, with ours that do the same.
 var usualWords = []struct{ words, commands string }{
-	{"init create generate scaffold", "new"},
+	{"create generate scaffold", "new"},
 	{"convert import", "init"},
 	{"validate lint verify vet", "check"},
 	{"format", "fmt"},
