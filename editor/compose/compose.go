@@ -19,6 +19,7 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 
 	"github.com/roboconf/workbench/internal/sorting"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -164,6 +165,11 @@ func (c *conversion) run() (*Application, error) {
 	}
 	c.tellFields(nil, ofFile, "", reflect.ValueOf(*c.project))
 	c.noteNetworks()
+	if !slices.ContainsFunc(c.services, func(s *service) bool { return s.keys[image.KeyVariableFiles] != "" }) {
+		for _, name := range sortedKeys(c.foreign) {
+			c.noteForeign(c.lines.variable(name), name)
+		}
+	}
 	sorting.SortStableFunc(c.app.Notes, func(a, b Note) int { return strings.Compare(a.Service, b.Service) })
 	c.write()
 	sorting.SortFunc(c.app.Files, func(a, b source.File) int { return strings.Compare(a.Name, b.Name) })

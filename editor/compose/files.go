@@ -133,9 +133,6 @@ func (c *conversion) noteVariables() {
 		c.noteAt(c.lines.variable(empty[0]), "", Changed, "", "without a value, and so empty: %s; %s",
 			strings.Join(empty, ", "), advice)
 	}
-	for _, name := range sortedKeys(c.foreign) {
-		c.noteForeign(c.lines.variable(name), name)
-	}
 	for _, f := range c.lines.files {
 		_, services := child(f.root, "services", 0)
 		scalars(services, "services", func(at tree.Path, scalar *yaml.Node) {
@@ -150,6 +147,7 @@ func (c *conversion) noteVariables() {
 	}
 }
 
+// noteForeign reports a variable of an included file whose files of variables were not found.
 func (c *conversion) noteForeign(at Position, variable string) {
 	c.noteAt(at, "", ToDo, "", "%s has its value from the variables of an included file, which a plan does not read; "+
 		"set it in .env or in the shell", variable)

@@ -63,7 +63,7 @@ func (c *conversion) assign(s *service, prefix, pass string, variables types.Map
 			s.put(prefix+name, literal(inName))
 		default:
 			passed = append(passed, name)
-			if _, known := c.lookup(name); included && !known {
+			if _, known := c.lookup(name); included && !known && c.variableFiles(s) == nil {
 				c.noteForeign(c.lines.find(s.Name, "environment"), name)
 			}
 		}
@@ -121,6 +121,7 @@ func (c *conversion) convertEnvironment(s *service) {
 		files = append(files, name)
 	}
 	s.set(image.KeyEnvFiles, list(files))
+	s.set(image.KeyVariableFiles, list(c.variableFiles(s)))
 	c.assign(s, image.KeyEnv, image.KeyEnvPass, s.Environment)
 }
 

@@ -195,7 +195,7 @@ func TestSeveralFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantKeys(t, app, "Web", "build = base/${SRC:-src}\nports = 80:80, 81:81\nvolumes = ./other:/app\nenv.A = 2")
-	wantKeys(t, app, "Db", "volumes = ./db/${D:-data}:/d, ${ABS:-/srv}:/e\nenv-pass = OWN")
+	wantKeys(t, app, "Db", "volumes = ./db/${D:-data}:/d, ${ABS:-/srv}:/e\nenv-pass = OWN\nvariable-files = db/.env")
 	if !slices.Equal(app.Sources, []string{"compose.yaml", "compose.override.yaml"}) ||
 		!strings.Contains(report(app), "not read: compose.prod.yaml;") {
 		t.Errorf("%v\n%s", app.Sources, report(app))
@@ -204,6 +204,19 @@ func TestSeveralFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantKeys(t, app, "Web", "ports = 90:80\nvolumes = ../base:/app\nenv.A = 3")
+}
+
+func TestTheVariablesOfAnInclude(t *testing.T) {
+	app, err := project(t, map[string]string{
+		"compose.yaml":    "include: [{path: db/compose.yaml, env_file: [a.env, b.env]}]\nservices: {web: {image: x}}\n",
+		"db/compose.yaml": "services: {db: {image: x, secrets: [s]}}\nsecrets: {s: {environment: KEY}}\n",
+		"a.env":           "KEY=hunter2\n", "b.env": "",
+	}, Source{})
+	if err != nil || report(app) != "" {
+		t.Fatal(err, app)
+	}
+	wantKeys(t, app, "Db", "variable-files = b.env, a.env\nfile./run/secrets/s = env:KEY")
+	wantKeys(t, app, "Web", "variable-files")
 }
 
 func TestFindingsAreAtTheirLines(t *testing.T) {

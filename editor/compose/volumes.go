@@ -170,9 +170,9 @@ func (c *conversion) content(s *service, section, name string, f types.FileObjec
 		}
 		return image.FromFile + undotted(written)
 	case f.Environment != "":
-		if _, known := c.lookup(f.Environment); !known && f.Content != "" {
+		if _, known := c.lookup(f.Environment); !known && f.Content != "" && c.variableFiles(s) == nil {
 			c.noteForeign(c.lines.find("", key), f.Environment)
-		} else if !known {
+		} else if !known && f.Content == "" {
 			c.note("", ToDo, key, "%s has no value; set it in .env or in the shell", f.Environment)
 		}
 		return image.FromVariable + f.Environment

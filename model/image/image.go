@@ -35,6 +35,7 @@ const (
 	KeyUser                = "user"
 	KeyEnv                 = "env."
 	KeyEnvFiles            = "env-files"
+	KeyVariableFiles       = "variable-files" // for ${NAME}, after the shell and .env; the first one that has it counts
 	KeyEnvPass             = "env-pass"
 	KeyStopSignal          = "stop-signal"
 	KeyTTY                 = "tty"

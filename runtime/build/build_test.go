@@ -194,3 +194,11 @@ func TestIgnoredFilesThatAnImageTakes(t *testing.T) {
 	}
 	same(t, "taken", takenFiles(files, []string{".env", "dist/", "logs/", "roboconf/"}), []string{".env", "dist"})
 }
+
+func TestVariableFilesComeAfterDotenv(t *testing.T) {
+	f := newFixture(t, texts{"web": "image = a\nvariable-files = a.env, b.env\nenv.X = $A $B $C\n"},
+		texts{".env": "A=dotenv\n", "a.env": "A=a\nB=a\n", "b.env": "B=b\nC=b\nD=unused\n"})
+	p, sealed := f.program()
+	same(t, "variables", p.Env, []string{"X=dotenv a b"})
+	same(t, "sealed", sealed, true)
+}

@@ -36,6 +36,8 @@ type component struct {
 	outside           map[string]string // the values that it got from outside of the recipe, by name
 	private           bool              // the program has such a value, or a file
 
+	variables map[string]string // of image.KeyVariableFiles; nil until they are needed
+
 	// These are set when done is closed.
 	done   chan struct{}
 	tag    string // the name for its machines

@@ -65,7 +65,36 @@ func (c *component) lookup(name string) (string, bool) {
 	if _, inShell := c.Shell(name); set && !inShell && name != "PWD" {
 		c.path(dotenvFile, &c.reads) // it may be a link
 	}
+	if !set {
+		if value, set = c.ownVariables()[name]; set {
+			c.got(name, value)
+		}
+	}
 	return value, set
+}
+
+// ownVariables returns the variables of the files that the recipe names for interpolation. Like .env, they count in a
+// lab only.
+func (c *component) ownVariables() map[string]string {
+	if c.variables != nil || c.Environment != "" {
+		return c.variables
+	}
+	c.variables = map[string]string{}
+	for _, item := range slices.Backward(c.list(image.KeyVariableFiles)) {
+		file := c.path(item, &c.reads)
+		text, err := readFile(file)
+		var values map[string]string
+		if err == nil {
+			values, err = dotenv.ParseWithLookup(bytes.NewReader(text), c.lookup)
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			c.fail(image.KeyVariableFiles, "%s", c.missing(file))
+		} else if err != nil {
+			c.fail(image.KeyVariableFiles, "read %s: %w", c.shown(file), err)
+		}
+		maps.Copy(c.variables, values)
+	}
+	return c.variables
 }
 
 func (c *component) got(name, value string) {
