@@ -98,7 +98,9 @@ func peersOf(c Plan) string {
 	}
 	var names []string
 	for _, machine := range c.named.App.Instances {
-		names = append(names, machine.Name)
+		if !strings.Contains(machine.Name, " ") { // no resolver looks up a name with a blank
+			names = append(names, machine.Name)
+		}
 	}
 	return strings.Join(names, ",")
 }
