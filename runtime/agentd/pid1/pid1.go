@@ -24,5 +24,7 @@ const replaced = 3
 func Wanted() bool { return os.Getenv(Variable) == "1" }
 
 func agentEnviron() []string {
-	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, Variable+"=") })
+	return slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, Variable+"=") || strings.HasPrefix(v, Variable+"_")
+	})
 }

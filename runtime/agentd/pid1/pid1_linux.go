@@ -21,6 +21,12 @@ func Run() int {
 	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, setChildSubreaper, 1, 0) // needed if the container shares its processes
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGCHLD)
+	if proceed, err := prepare(signals); err != nil {
+		fmt.Fprintln(os.Stderr, "roboconf-agent:", err)
+		return 1
+	} else if !proceed {
+		return 0
+	}
 	// The agent would create the folders above its own for root alone.
 	_ = os.MkdirAll("/var/lib", 0o755)
 	log := openConsole()
@@ -35,11 +41,27 @@ func Run() int {
 			return 1
 		}
 		code, stopping := await(agent, signals)
-		if stopping || code == 0 || code == replaced || !hasServices() || !pause(signals) {
+		if stopping || code == 0 || code == replaced || !hasServices() || !pause(signals, restartPause) {
 			stopOthers(signals)
 			return code
 		}
 	}
+}
+
+// prepare does what the variables of a cluster ask for, and reports whether an agent must run.
+func prepare(signals <-chan os.Signal) (bool, error) {
+	if volumes := os.Getenv(FillVariable); volumes != "" {
+		return false, fillAll(volumes)
+	}
+	if folder := os.Getenv(LocksVariable); folder != "" {
+		if locked, err := lock(folder, signals, os.Stderr); !locked {
+			return false, err
+		}
+	}
+	if file := os.Getenv(SettingsVariable); file != "" {
+		return true, loadSettings(file)
+	}
+	return true, nil
 }
 
 // openConsole makes Console the output of this process, and returns the former one. Without the pipe, what programs
@@ -87,9 +109,9 @@ func hasServices() bool {
 	return len(records) > 0
 }
 
-// pause waits before the next agent. It returns false after a signal to end.
-func pause(signals <-chan os.Signal) bool {
-	for over := time.After(restartPause); ; {
+// pause waits for some time. It returns false after a signal to end.
+func pause(signals <-chan os.Signal, length time.Duration) bool {
+	for over := time.After(length); ; {
 		select {
 		case <-over:
 			return true

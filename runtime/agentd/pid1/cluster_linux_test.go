@@ -1,0 +1,66 @@
+package pid1
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+)
+
+func TestVariablesOfASettingsFile(t *testing.T) {
+	got, err := variablesIn("domain = d\n" + VariableLine("A", "b=\nc") + "\n# other\n" + VariableLine("EMPTY", "") + "\n")
+	if want := map[string]string{"A": "b=\nc", "EMPTY": ""}; err != nil || !maps.Equal(got, want) {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if _, err := variablesIn("#env ?\n"); err == nil {
+		t.Error("a damaged line is accepted")
+	}
+}
+
+func TestAddressOfTheHostName(t *testing.T) {
+	const hosts = "# the web\n127.0.1.1 web\n::1\tweb\n10.0.0.7\tweb2\n10.0.0.8\tweb.local web\n172.18.0.2 web\n"
+	if got := addressIn(hosts, "web") + "," + addressIn(hosts, "db"); got != "10.0.0.8," {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestLockWaitsForTheFormerContainer(t *testing.T) {
+	dir, signals := t.TempDir(), make(chan os.Signal, 1)
+	if err := os.Mkdir(filepath.Join(dir, "data"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	var log strings.Builder
+	if locked, err := lock(dir, signals, &log); !locked || err != nil || log.Len() > 0 {
+		t.Fatalf("the first one: %t, %v, %s", locked, err, &log)
+	}
+	signals <- syscall.SIGTERM
+	if locked, err := lock(dir, signals, &log); locked || err != nil || !strings.Contains(log.String(), "volume data") {
+		t.Errorf("the second one: %t, %v, %s", locked, err, &log)
+	}
+}
+
+func TestVolumeIsFilledOnce(t *testing.T) {
+	image, disk := t.TempDir(), t.TempDir()
+	v := Volume{Folder: image, Copy: filepath.Join(disk, "data")}
+	absent := Volume{Folder: filepath.Join(image, "absent"), Copy: filepath.Join(disk, "empty")}
+	seed := filepath.Join(image, "sub", "seed")
+	if err := errors.Join(
+		os.Mkdir(filepath.Dir(seed), 0o700), os.WriteFile(seed, []byte("first"), 0o600), os.Chmod(image, 0o777|os.ModeSticky),
+		os.Symlink("sub/seed", filepath.Join(image, "link")), os.MkdirAll(v.Copy+".partial/sub", 0o700),
+		v.fill(), os.WriteFile(seed, []byte("second"), 0o600), v.fill(), absent.fill(),
+	); err != nil {
+		t.Fatal(err)
+	}
+	if text, err := os.ReadFile(filepath.Join(v.Copy, "link")); string(text) != "first" {
+		t.Errorf("the copy has %q, %v", text, err)
+	}
+	if info, err := os.Stat(v.Copy); err != nil || info.Mode() != os.ModeDir|os.ModeSticky|0o777 {
+		t.Errorf("the folder is %v, %v", info, err)
+	}
+	if left, _ := os.ReadDir(disk); len(left) != 2 {
+		t.Errorf("the disk has %v", left)
+	}
+}
