@@ -155,3 +155,27 @@ func TestAnAgentStaysWhileAMachineNamesIt(t *testing.T) {
 		t.Errorf("without the machine, there are %v", left)
 	}
 }
+
+// lagging is an engine that knows the node of a machine only after a time.
+type lagging struct {
+	*spy
+	until time.Time
+}
+
+func (e lagging) Facts(ctx context.Context, s target.Spec) (cluster.Facts, error) {
+	if time.Now().Before(e.until) {
+		return cluster.Facts{Kind: "service"}, nil
+	}
+	return e.spy.Facts(ctx, s)
+}
+
+func TestEndpointsOfAMachineWhoseAgentWasFasterThanTheEngine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, e := open(properties{})
+		e.node, p.engine = "one", lagging{e, time.Now().Add(time.Second)}
+		st := manager.Status{Path: "/web", MachineID: "1", Address: "10.0.0.2", Since: time.Now()}
+		if _, got := p.Locate("shop", st, true); len(got) != 1 {
+			t.Errorf("the endpoints are %q", got)
+		}
+	})
+}

@@ -99,7 +99,7 @@ func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string,
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), factsTimeout)
 	defer cancel()
-	if facts := p.factsOf(ctx, app, st); facts.Kind != "" {
+	if facts := p.placedFacts(ctx, app, st, hasPorts); facts.Kind != "" {
 		last.node, last.endpoints = facts.Node, facts.Endpoints
 	} else if ctx.Err() != nil {
 		c.away = time.Now()
@@ -109,6 +109,20 @@ func (p *provider) Locate(app string, st manager.Status, hasPorts bool) (string,
 	}
 	c.known[key] = last
 	return last.node, slices.Clone(last.endpoints)
+}
+
+// reportLag is how long after its agent an engine may learn that a container runs.
+const reportLag = 2 * time.Second
+
+// placedFacts is factsOf, but waits for the node of a machine with ports that has just started.
+func (p *provider) placedFacts(ctx context.Context, app string, st manager.Status, hasPorts bool) api.MachineFacts {
+	for {
+		facts := p.factsOf(ctx, app, st)
+		if !hasPorts || facts.Kind == "" || facts.Node != "" || time.Since(st.Since).Abs() > reportLag ||
+			target.Pause(ctx, reportLag/10) != nil {
+			return facts
+		}
+	}
 }
 
 // Console implements target.ConsoleReader, with the log of the container.
