@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/api/types/swarm"
 
 	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
 // labelCreated begins the labels of a container that have the traits of its service at its creation.
@@ -28,7 +29,9 @@ func traits(service swarm.ServiceSpec) map[string]string {
 		ports = append(ports, fmt.Sprintf("%d:%d/%s", p.PublishedPort, p.TargetPort, p.Protocol))
 	}
 	for _, m := range machine.Mounts {
-		volumes = append(volumes, m.Source+":"+m.Target)
+		if m.Target != cluster.AgentFolder { // its name changes with the agent of the manager
+			volumes = append(volumes, m.Source+":"+m.Target)
+		}
 	}
 	list := func(items []string) string {
 		return cmp.Or(strings.Join(slices.Sorted(slices.Values(items)), ", "), unset)

@@ -106,14 +106,14 @@ func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error
 
 // Shell implements cluster.Engine.
 func (h *Handler) Shell(ctx context.Context, spec target.Spec, t cluster.Terminal, command []string) (int, error) {
-	if len(command) == 0 {
-		command = []string{"bash"}
-	}
 	exit := 0
 	err := h.call(ctx, "open a shell on", spec, func(limited context.Context, s session) error {
 		task, n, err := s.running(limited)
 		if err != nil {
 			return err
+		}
+		if len(command) == 0 {
+			command = cluster.Shell(installerOf(task.Spec) != "")
 		}
 		c, err := s.engineOf(limited, n)
 		if err == nil {

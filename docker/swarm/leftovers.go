@@ -18,8 +18,8 @@ type leftover struct {
 	remove func() error
 }
 
-// leftovers returns the secrets, volumes and networks that no service uses. Volumes are known by their records,
-// because a manager node does not list those of other nodes.
+// leftovers returns the secrets, volumes, installers and networks that no machine uses. Volumes are known by their
+// records, because a manager node does not list those of other nodes.
 func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 	secrets, secretsErr := s.api.SecretList(ctx, client.SecretListOptions{Filters: withLabel(target.LabelToken)})
 	networks, networksErr := s.api.NetworkList(ctx, client.NetworkListOptions{Filters: withLabel(target.LabelDomain)})
@@ -48,6 +48,10 @@ func (s session) leftovers(ctx context.Context) (list []leftover, err error) {
 			add(target.Leftover{Kind: "volume", ID: volumeID(c), Created: c.CreatedAt, Kept: true}, c.Spec.Labels,
 				func() error { return s.removeVolume(ctx, c) })
 		}
+	}
+	for _, i := range idleInstallers(services.Items) {
+		add(target.Leftover{Kind: "service", ID: i.Spec.Name, Created: i.CreatedAt}, i.Spec.Labels,
+			func() error { return s.removeInstaller(ctx, i) })
 	}
 	for _, n := range networks.Items {
 		if n.Driver == "overlay" && n.Labels[target.LabelDomain] != "" && attachedTo(services.Items, n.ID) == 0 {

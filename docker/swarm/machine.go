@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -50,6 +51,9 @@ func (s session) create(ctx context.Context) (id string, err error) {
 	}
 	networkID, err := s.ensureNetwork(ctx)
 	if err != nil {
+		return "", err
+	}
+	if err := s.ensureInstaller(ctx); err != nil {
 		return "", err
 	}
 	if err := s.removeSecret(ctx); err != nil { // that of an interrupted call may have another password
@@ -169,6 +173,7 @@ func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine
 
 // explain names the node that a machine with volumes waits for. The engine only says that none is suitable.
 func (s session) explain(ctx context.Context, m target.Machine, service swarm.Service) target.Machine {
+	m = s.explainAgent(ctx, m, installerOf(service.Spec.TaskTemplate))
 	id := containerOf(service.Spec.TaskTemplate).Labels[labelNode]
 	if id == "" || m.Phase != target.Creating {
 		return m
@@ -212,6 +217,8 @@ func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Mac
 	case seen.Phase == target.Running && len(targetkeys.VolumesOf(spec.Properties)) > 0:
 		err := h.call(ctx, "record the volumes of", spec, markUsed)
 		return err == nil, 0, err
+	case seen.Phase == target.Creating && strings.HasPrefix(seen.Activity, awaitsAgent): // it may have been removed
+		return false, pollPause, h.call(ctx, "install the agent of", spec, restoreInstaller)
 	case seen.Phase == target.Running, seen.Reason != "": // a problem may last, so polls slow down
 		return seen.Phase == target.Running, 0, nil
 	}

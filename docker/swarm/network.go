@@ -34,10 +34,7 @@ func (s session) ensureNetwork(ctx context.Context) (string, error) {
 	if there, err := s.network(ctx); err != nil || there.ID != "" {
 		return there.ID, err
 	}
-	o := client.NetworkCreateOptions{Driver: "overlay", Scope: "swarm", Labels: s.labels()}
-	for _, ofMachine := range []string{target.LabelScope, target.LabelGen, target.LabelToken} {
-		delete(o.Labels, ofMachine)
-	}
+	o := client.NetworkCreateOptions{Driver: "overlay", Scope: "swarm", Labels: s.sharedLabels()}
 	if s.subnet.IsValid() {
 		o.IPAM = &network.IPAM{Driver: "default", Config: []network.IPAMConfig{{Subnet: s.subnet}}}
 	}

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
+	"github.com/moby/moby/api/types/swarm"
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
@@ -43,12 +45,25 @@ func (h *Handler) Review(ctx context.Context, specs []target.Spec) (r cluster.Re
 		_, err = machines[0].leftovers(ctx) // for the rights, see Probe
 	}
 	if err == nil {
+		inv = inv.without(specs)
 		err = machines[0].reviewNetwork(ctx, inv, len(machines), &r)
 	}
 	if err == nil {
 		reviewMachines(ctx, inv, machines, &r)
 	}
 	return r, failure("review the swarm", target.Spec{}, err)
+}
+
+// without returns the inventory after the end of the machines that new ones replace.
+func (inv inventory) without(successors []target.Spec) inventory {
+	var nodes []swarm.Node
+	for _, n := range inv.nodes {
+		nodes = append(nodes, n.Node)
+	}
+	services := slices.DeleteFunc(slices.Clone(inv.services), func(service swarm.Service) bool {
+		return slices.ContainsFunc(successors, func(s target.Spec) bool { return s.ID != "" && s.ID == service.ID })
+	})
+	return newInventory(nodes, services, slices.Concat(slices.Collect(maps.Values(inv.tasks))...), inv.records)
 }
 
 func reviewMachines(ctx context.Context, inv inventory, machines []session, r *cluster.Review) {
@@ -60,6 +75,13 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 		if use := s.Image + " " + strings.Join(s.constraints, ","); !images[use] {
 			images[use] = true
 			s.reviewImage(ctx, inv, r)
+		}
+		if s.Program != nil && !images[s.installerName()] {
+			images[s.installerName()] = true
+			installer := s
+			installer.Image, installer.Program = s.Program.Installer.Image, nil
+			r.Notes = append(r.Notes, "a global service of the image "+installer.Image+" brings the agent to the nodes")
+			installer.reviewImage(ctx, inv, r)
 		}
 	}
 	slices.SortStableFunc(machines, func(a, b session) int { // those that are hard to place come first
@@ -84,6 +106,9 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []string
 		default:
 			return nil, fmt.Errorf("another service has the name %s; remove it", s.name())
 		}
+	}
+	if err := s.checkNames(inv.services); err != nil {
+		return nil, err
 	}
 	certain := inv.choices(s.settings) == 1
 	n, err := inv.place(s.settings)
@@ -136,6 +161,12 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 		return
 	}
 	cause, certain := pullProblem(err)
+	if s.Program != nil && s.Program.Built { // it is pushed after the plan, which must not change by that
+		if cause == denied && s.registryAuth() == "" {
+			r.Blockers = append(r.Blockers, fmt.Sprintf("the image %s cannot be pulled (%s)", s.Image, cause))
+		}
+		return
+	}
 	var lacking, unknown []string
 	for _, n := range inv.nodes {
 		if n.obstacle(s.settings) != "" {
@@ -166,11 +197,13 @@ func (s session) findImage(ctx context.Context, n *node) error {
 	return err
 }
 
+const denied = "the registry denies access; see " + keyRegistry
+
 // pullProblem describes the error of a registry in words that do not change between two plans, as its text may.
 func pullProblem(err error) (cause string, certain bool) {
 	switch text := err.Error(); {
 	case errdefs.IsUnauthorized(err), strings.Contains(text, "denied"), strings.Contains(text, "auth credentials"):
-		return "the registry denies access; see " + keyRegistry, true
+		return denied, true
 	case errdefs.IsNotFound(err), strings.Contains(text, "manifest unknown"):
 		return "the registry does not have it", true
 	case errdefs.IsInvalidArgument(err):

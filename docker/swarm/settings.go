@@ -69,10 +69,7 @@ func (h *Handler) Describe() target.Description { return cloud.Describe(Name, 0)
 func (h *Handler) Check(properties map[string]string) []target.Finding {
 	_, r := parse(properties)
 	_, waits := target.LimitsOf(properties, target.DefaultLimits())
-	unknown := slices.DeleteFunc(r.Unknown(), func(f target.Finding) bool { // the platform adds these
-		return f.Key == cluster.AgentsKey || f.Key == target.ManagerAddress ||
-			strings.HasPrefix(f.Key, cluster.VariablePrefix)
-	})
+	unknown := slices.DeleteFunc(r.Unknown(), func(f target.Finding) bool { return cluster.FromPlatform(f.Key) })
 	return slices.Concat(r.Findings(), waits, unknown)
 }
 
@@ -80,7 +77,7 @@ func parse(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(cloud.Describe(Name, 0), properties)
 	s := settings{
 		endpoint: r.Text(keyEndpoint), id: r.Text(keyID), engines: r.Family(keyNode),
-		namesImage:  r.Text(cluster.ImageKey) != "",
+		namesImage:  r.Text(cluster.ImageKey)+properties[cluster.ProgramImageKey] != "",
 		publishes:   r.OneOf(keyPublish, publishNone, publishHost) == publishHost,
 		driver:      mount.Driver{Name: r.Text(keyDriver), Options: r.Family(keyOption)},
 		constraints: r.List(keyConstraint),
@@ -124,9 +121,21 @@ func (s settings) labels() map[string]string {
 	return all
 }
 
-// registryAuth returns the login for the image. Other registries do not get it, because a model can name any image.
-func (s settings) registryAuth() string {
-	host, _, hasPath := strings.Cut(s.Image, "/")
+// sharedLabels returns the labels of what the machines of a deployment share.
+func (s settings) sharedLabels() map[string]string {
+	all := s.labels()
+	for _, ofMachine := range []string{target.LabelScope, target.LabelGen, target.LabelToken} {
+		delete(all, ofMachine)
+	}
+	return all
+}
+
+// registryAuth returns the login for the image of the machine.
+func (s settings) registryAuth() string { return s.authFor(s.Image) }
+
+// authFor returns the login for an image. Other registries do not get it, because a model can name any image.
+func (s settings) authFor(image string) string {
+	host, _, hasPath := strings.Cut(image, "/")
 	if !hasPath || !strings.ContainsAny(host, ".:") && host != "localhost" && host == strings.ToLower(host) {
 		host = "docker.io" // as splitDockerDomain of github.com/distribution/reference
 	}
@@ -177,6 +186,8 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 	if nodeID != "" {
 		placement.Constraints = append(placement.Constraints, "node.id == "+nodeID)
 		machine.Labels[labelNode] = nodeID
+	}
+	if nodeID != "" && s.Program == nil {
 		machine.Command = slices.Concat([]string{"bash", "--norc", "-c", lockScript, "roboconf", lockFolder}, s.Command)
 	}
 	service := swarm.ServiceSpec{
@@ -185,12 +196,15 @@ func (s settings) serviceSpec(networkID, secretID, nodeID string) swarm.ServiceS
 		EndpointSpec: &swarm.EndpointSpec{Mode: swarm.ResolutionModeDNSRR, Ports: s.ports()},
 		TaskTemplate: swarm.TaskSpec{
 			ContainerSpec: machine, Placement: placement,
-			Networks: []swarm.NetworkAttachmentConfig{{Target: networkID}},
+			Networks: []swarm.NetworkAttachmentConfig{{Target: networkID, Aliases: s.Names}},
 			Resources: &swarm.ResourceRequirements{
 				Reservations: &reserved,
 				Limits:       &swarm.Limit{NanoCPUs: reserved.NanoCPUs, MemoryBytes: reserved.MemoryBytes},
 			},
 		},
+	}
+	if s.Program != nil {
+		s.adaptToProgram(&service.TaskTemplate)
 	}
 	for what, value := range traits(service) {
 		machine.Labels[labelCreated+what] = value

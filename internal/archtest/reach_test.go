@@ -386,15 +386,16 @@ var mayReach = []importRule{
 	{"runtime/target/azure/azuretest", "it is a fake that shares no code with the handler or its SDK", `
 		runtime/target runtime/target/cloud/cloudtest`},
 	{"runtime/target/cloud", "it has what the handlers of clouds share", clouds},
-	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds},
+	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds + "runtime/agentd/pid1"},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/embedded", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
 		golang.org/x/sys`},
 	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `
+		runtime/agentd/pid1 runtime/plugin/program
 		runtime/target/cluster runtime/target/kubernetes/... k8s.io/... github.com/coder/websocket go.yaml.in/yaml/v4`},
 	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + `
-		runtime/target/... internal/wait k8s.io/... github.com/coder/websocket`},
+		runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/wait k8s.io/... github.com/coder/websocket`},
 	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
 		runtime/target internal/wait`},
@@ -409,7 +410,7 @@ var mayReach = []importRule{
 		editor/watch internal/javaprops internal/mail internal/webhook
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
-		runtime/deployment/updates github.com/coder/websocket runtime/target/cluster
+		runtime/deployment/updates github.com/coder/websocket runtime/target/cluster runtime/agentd/pid1
 		runtime/deployment/backup
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...

@@ -32,11 +32,13 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, places.Notes...), append(c.Blockers, places.Blockers...)
 }
 
-// review adds to a plan what a cluster would do with its new machines.
+// review adds to a plan what a cluster would do with its new and its replaced machines.
 func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
 	if reviewer, is := provider.(platform.Reviewer); is {
 		status := func(path string) manager.Status { st, _ := now.Status(path); return st }
-		notes, blockers := reviewer.Review(ctx, platform.Review{App: f.Name, Template: c.named, Status: status})
+		notes, blockers := reviewer.Review(ctx, platform.Review{
+			App: f.Name, Template: c.named, Status: status, Replaced: c.Diff.Machines,
+		})
 		c.Notes, c.Blockers = appendNew(c.Notes, notes), appendNew(c.Blockers, blockers)
 	}
 }

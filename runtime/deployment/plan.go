@@ -212,6 +212,8 @@ func (f *Record) makePlan(
 		c.Notes = slices.Concat(c.Notes, f.volumeNotes(ctx, where, c.named, app), e.Reach.Ways) // after the price
 		c.Blockers = append(e.Reach.Blockers, c.Blockers...)
 		f.inspect(ctx, where, &c, app)
+	}
+	if err == nil && (has(plan.Create, plan.Add, plan.Start) || c.Diff.Machines != nil) {
 		f.review(ctx, where, &c, app)
 	}
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))

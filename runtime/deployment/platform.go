@@ -207,7 +207,7 @@ func (s *Running) defineTargets(ctx context.Context, p Plan, again bool) (ids ma
 			continue
 		}
 		properties := f.sharedProperties(s.provider, t, c.Name, s.opt.Agent)
-		if peers != "" && f.runsImages() {
+		if len(t.Images) > 0 && f.runsImages() { // also if it is empty, because a cluster gives names only to such machines
 			properties[platform.VariablePrefix+program.PeersVariable] = peers
 		}
 		id, failed := s.defineTarget(ctx, c.Name, properties, again)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/targetkeys"
@@ -96,6 +97,13 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 func (f *Record) volumeProperties(
 	where platform.Provider, t *template.Template, m manager.Machine,
 ) (map[string]string, error) {
+	// A cluster keeps the named volumes of an image too. A sealed variable cannot be opened before the first push.
+	if len(t.Images) > 0 && f.Platform().Restarts {
+		described := platform.ModelKeys(platform.ModelProperties(t.App.Graph, t.Targets, m.Component))
+		maps.Copy(described, m.Properties)
+		maps.DeleteFunc(described, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
+		m.Properties = described
+	}
 	properties := where.Properties(m, nil)
 	if !f.platforms.ForTarget(properties).ModelTarget {
 		return platform.ResolveSecrets(properties)

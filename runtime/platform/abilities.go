@@ -60,6 +60,7 @@ type Review struct {
 	App      string
 	Template *template.Template
 	Status   func(path string) manager.Status // the zero value for a new instance
+	Replaced []string                         // the paths of the machines that exist, and are created again
 }
 
 // AgentUpgrader is a Provider that can replace the agent of a machine while its software keeps running.

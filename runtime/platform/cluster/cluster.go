@@ -111,23 +111,29 @@ func (p *provider) Properties(m manager.Machine, _ []string) map[string]string {
 		all[cluster.VariablePrefix+name] = value
 	}
 	platform.AddDescription(all, m.Properties)
-	pushed, _ := pushedImage(all, plain)
-	if all[cluster.ImageKey]+pushed == "" && cmp.Or(plain[modelImage], cluster.StockImage) == cluster.StockImage {
+	addNames(all, plain, m.Path)
+	if runsImage(plain) {
+		addProgram(all, plain)
+	} else {
+		addImage(all, plain)
+	}
+	setAll(all, map[string]string{
+		cluster.MemoryKey:     cmp.Or(all[cluster.MemoryKey], plain[modelMemory]),
+		cluster.AgentsKey:     p.agents.String(),
+		target.ManagerAddress: p.managerAddress(),
+	})
+	return all
+}
+
+// addImage adds the image of a machine for recipes.
+func addImage(all, described map[string]string) {
+	pushed, _ := pushedImage(all, described)
+	if all[cluster.ImageKey]+pushed == "" && cmp.Or(described[modelImage], cluster.StockImage) == cluster.StockImage {
 		// Recipes find the same programs as in the containers of a lab.
 		packages := slices.Concat(hostimage.Minimal, targetkeys.Items(all[target.PackagesKey]))
 		all[target.PackagesKey] = strings.Join(packages, ", ")
 	}
-	for key, value := range map[string]string{
-		cluster.ImageKey:      cmp.Or(all[cluster.ImageKey], pushed, plain[modelImage]),
-		cluster.MemoryKey:     cmp.Or(all[cluster.MemoryKey], plain[modelMemory]),
-		cluster.AgentsKey:     p.agents.String(),
-		target.ManagerAddress: p.managerAddress(),
-	} {
-		if value != "" {
-			all[key] = value
-		}
-	}
-	return all
+	setAll(all, map[string]string{cluster.ImageKey: cmp.Or(all[cluster.ImageKey], pushed, described[modelImage])})
 }
 
 // managerAddress returns how machines reach their manager; "" before that is installed in the cluster.

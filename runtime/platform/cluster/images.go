@@ -28,12 +28,16 @@ func Images(environment map[string]string, t *template.Template) map[string]dock
 // pushedImage returns the image of a machine in a lab, and its name in the registry of a target. The name is "" if the
 // target uses none, or nothing has to be built.
 func pushedImage(own, described map[string]string) (name string, image docker.Image) {
-	if own[registryKey] == "" || own[cluster.ImageKey] != "" {
+	if own[registryKey] == "" || own[cluster.ImageKey] != "" || runsImage(described) {
 		return "", image
 	}
 	if image = docker.ImageOf(platform.ModelKeys(described)); image.On == nil {
 		return "", image
 	}
-	// Some registries allow only one name below an account.
-	return strings.TrimSuffix(own[registryKey], "/") + "/" + strings.ReplaceAll(image.Tag, "/", "-"), image
+	return inRegistry(own, image.Tag), image
+}
+
+// inRegistry returns the name of an image in the registry of a target. Some allow only one name below an account.
+func inRegistry(own map[string]string, tag string) string {
+	return strings.TrimSuffix(own[registryKey], "/") + "/" + strings.ReplaceAll(tag, "/", "-")
 }

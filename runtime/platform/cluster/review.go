@@ -19,10 +19,13 @@ import (
 func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blockers []string) {
 	var specs []target.Spec
 	var installing, pushed, volatile, unused []string
+	if blockers = p.refusals(q.Template); blockers != nil { // the engine would report what follows from them
+		return nil, blockers
+	}
 	g := q.Template.App.Graph
 	for m := range platform.ModelMachines(q.Template) {
 		st := q.Status(m.Path)
-		if st.MachineID != "" {
+		if st.MachineID != "" && !slices.Contains(q.Replaced, m.Path) {
 			continue
 		}
 		if strings.Count(m.Path, "/") > 1 {
@@ -31,7 +34,9 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 		}
 		described := p.SharedProperties(platform.ModelProperties(g, q.Template.Targets, m.Component))
 		maps.Copy(described, m.Properties)
-		m.Properties = described
+		if m.Properties = described; len(q.Template.Images) > 0 {
+			described[modelPeers] = ""
+		}
 		properties := p.Properties(m, nil)
 		// The user may not have allowed the references in variables yet.
 		maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, cluster.VariablePrefix) })
@@ -40,7 +45,9 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 			return []string{"warning: the cluster is not checked: " + err.Error()}, blockers
 		}
 		key := target.Key{Domain: p.Domain, App: q.App, Scope: m.Path, Gen: st.Gen + 1}
-		specs = append(specs, target.Spec{Key: key, Origin: p.Origin, Component: m.Component, Properties: properties})
+		specs = append(specs, target.Spec{
+			Key: key, ID: st.MachineID, Origin: p.Origin, Component: m.Component, Properties: properties,
+		})
 		if name, _ := pushedImage(target.For(p.Target, m.Path, m.Component), described); name != "" {
 			pushed = append(pushed, name)
 		} else if properties[target.PackagesKey]+platform.ModelKeys(described)[model.DockerPackages] != "" {
@@ -49,7 +56,9 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 		if len(targetkeys.VolumesOf(properties)) == 0 {
 			volatile = append(volatile, m.Path)
 		}
-		unused = append(unused, unusedOptions(described)...)
+		if !runsImage(described) {
+			unused = append(unused, unusedOptions(described)...)
+		}
 	}
 	if len(specs) == 0 {
 		return nil, blockers

@@ -26,7 +26,8 @@ type Engine interface {
 
 	// Place names the cluster of a target for users. It needs no network.
 	Place(properties map[string]string) string
-	// Review says what the engine would do with all new machines of a plan. They have no user data. It only reads.
+	// Review says what the engine would do with all new machines of a plan. They have no user data. One with an ID
+	// replaces the machine with that ID, which ends first. It only reads.
 	Review(ctx context.Context, machines []target.Spec) (Review, error)
 	// Facts describes a machine that exists.
 	Facts(ctx context.Context, s target.Spec) (Facts, error)

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	_ "embed"
-	"encoding/base64"
 	"fmt"
 	"maps"
 	"math"
@@ -16,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -61,6 +61,8 @@ type Workload struct {
 	MilliCPU int64             // reserved, and the limit; 0 for none
 	Memory   int64             // the same in bytes
 	Labels   map[string]string // of the user
+	Names    []string          // see NamesKey
+	Program  *Program          // nil unless Image is that of a component
 }
 
 // WorkloadOf returns the container of a machine.
@@ -71,7 +73,9 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 		Image:    cmp.Or(p[ImageKey], StockImage),
 		Command:  []string{"bash", "--norc", "-c", boot, "roboconf", host, port, p[AgentsKey], SettingsFile},
 		Settings: settings(s), Volumes: targetkeys.VolumesOf(p), Labels: family(p, LabelPrefix),
+		Names: targetkeys.Items(p[NamesKey]),
 	}
+	w.runProgram(p, host, port)
 	for _, item := range targetkeys.Items(p[target.PortsKey]) {
 		published, err := model.ParsePublishedPort(item)
 		if err != nil {
@@ -99,7 +103,7 @@ func invalid(s target.Spec, key string, err error) error {
 	}
 }
 
-// settings returns the user data. The variables are comments in them, which boot.sh reads, because they may be secrets.
+// settings returns the user data. The variables are comments in them for process 1, because they may be secrets.
 func settings(s target.Spec) string {
 	variables := family(s.Properties, VariablePrefix)
 	words := strings.NewReplacer("<application-name>", s.Key.App, "<scoped-instance-path>", s.Key.Scope)
@@ -109,7 +113,7 @@ func settings(s target.Spec) string {
 	secretenv.Mark(variables, s.Secrets)
 	lines := []string{strings.TrimSuffix(s.UserData, "\n"), "agent.ends-with-machine = true"}
 	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		lines = append(lines, "#env "+base64.StdEncoding.EncodeToString([]byte(name+"="+variables[name])))
+		lines = append(lines, pid1.VariableLine(name, variables[name]))
 	}
 	return strings.Join(lines, "\n") + "\n"
 }

@@ -66,11 +66,11 @@ func endpoints(s *kubeapi.Service, node string) (all []cluster.Endpoint) {
 
 // Shell implements cluster.Engine.
 func (h *Handler) Shell(ctx context.Context, s target.Spec, t cluster.Terminal, command []string) (int, error) {
-	if len(command) == 0 {
-		command = []string{"bash"} // process 1 needs it too
-	}
 	exit := 0
 	err := h.running(ctx, "run a command on", s, func(c *kubeapi.Client, pod *kubeapi.Pod) (err error) {
+		if len(command) == 0 {
+			command = cluster.Shell(runsImage(pod))
+		}
 		exit, err = c.Exec(ctx, pod.Name, containerName, command, t)
 		return err
 	})

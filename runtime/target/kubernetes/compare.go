@@ -43,7 +43,7 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 				d.add(what, o.Metadata().Name, "")
 			case stored.Metadata().Deleted():
 				d.add(what, o.Metadata().Name, "being deleted")
-			case is:
+			case is && stored.Metadata().Name == set.Name:
 				d.add("ports", describePorts(b.service()), describePorts(service))
 			}
 		}
@@ -55,6 +55,9 @@ func (h *Handler) Compare(ctx context.Context, s target.Spec) ([]target.Differen
 // parts returns the objects of a machine besides its StatefulSet.
 func (b *blueprint) parts() []kubeapi.Object {
 	all := b.dependents()
+	for _, k := range b.nameKeys() {
+		all = append(all, b.nameService(k))
+	}
 	for _, claim := range b.claims() {
 		all = append(all, claim)
 	}

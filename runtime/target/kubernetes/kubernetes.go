@@ -58,10 +58,7 @@ func (*Handler) Check(properties map[string]string) []target.Finding {
 	r := cloud.Read(description(), properties)
 	readOptions(r)
 	_, limits := target.LimitsOf(properties, target.Limits{})
-	unknown := slices.DeleteFunc(r.Unknown(), func(f target.Finding) bool {
-		return f.Key == cluster.AgentsKey || f.Key == target.ManagerAddress ||
-			strings.HasPrefix(f.Key, cluster.VariablePrefix)
-	})
+	unknown := slices.DeleteFunc(r.Unknown(), func(f target.Finding) bool { return cluster.FromPlatform(f.Key) })
 	return slices.Concat(r.Findings(), limits, unknown)
 }
 

@@ -46,7 +46,8 @@ func (w workloads) holder(l target.Leftover) kubeapi.Object {
 		return users[0]
 	}
 	for i := range w.sets {
-		if l.Kind != kindVolume && belongs(&w.sets[i], target.Spec{Key: l.Key}) {
+		named := w.sets[i].Spec.Template.Meta.Labels[nameLabel(l.Key)] != ""
+		if l.Kind != kindVolume && (named || belongs(&w.sets[i], target.Spec{Key: l.Key})) {
 			return &w.sets[i]
 		}
 	}

@@ -95,7 +95,7 @@ func (b *blueprint) ensure(ctx context.Context, c *kubeapi.Client, o kubeapi.Obj
 		return err
 	case !found:
 		return c.Create(ctx, o) // unlike Apply, it cannot take over an object that has appeared since
-	case !belongs(o, b.spec):
+	case !belongs(o, b.owner(o)):
 		return taken(o)
 	case o.Metadata().Deleted():
 		return busy("the %s is being deleted", title(o))
@@ -103,7 +103,7 @@ func (b *blueprint) ensure(ctx context.Context, c *kubeapi.Client, o kubeapi.Obj
 	return nil
 }
 
-// complete creates the Secret and the Service of a StatefulSet, if they are missing.
+// complete creates the Secret and the Services of a StatefulSet, if they are missing.
 func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 	for _, o := range b.dependents() {
 		stored, err := c.Stored(ctx, o)
@@ -122,6 +122,15 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 		}
 		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
 		if err := c.Apply(ctx, o); err != nil {
+			return err
+		}
+	}
+	for _, k := range b.nameKeys() {
+		err := b.ensure(ctx, c, b.nameService(k))
+		if kubeapi.ReasonOf(err) == kubeapi.AlreadyExists { // another machine with that name was faster
+			err = b.ensure(ctx, c, b.nameService(k))
+		}
+		if err != nil {
 			return err
 		}
 	}

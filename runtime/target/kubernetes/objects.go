@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 	"github.com/roboconf/workbench/runtime/target/cluster"
@@ -119,6 +120,9 @@ func design(s target.Spec) (*blueprint, error) {
 		return nil, &target.Error{Class: target.Invalid, Err: errors.New("a pod cannot run inside another machine")}
 	}
 	r := cloud.Read(description(), s.Properties)
+	// Agents look for their peers by absolute names, and the names of Services are relative to the namespace.
+	s.Properties = maps.Clone(s.Properties)
+	delete(s.Properties, cluster.VariablePrefix+program.PeersVariable)
 	w, err := cluster.WorkloadOf(s)
 	b := &blueprint{readOptions(r), w, s}
 	return b, cmp.Or(r.Err("", ""), err)
@@ -147,6 +151,12 @@ func (b *blueprint) statefulSet() *kubeapi.StatefulSet {
 		t.Spec.Affinity.PodAntiAffinity.Required = []kubeapi.AffinityTerm{
 			{LabelSelector: kubeapi.LabelSelector{MatchLabels: writer}, TopologyKey: labelHost},
 		}
+	}
+	for _, k := range b.nameKeys() {
+		t.Meta.Labels[nameLabel(k)] = "true"
+	}
+	if b.Program != nil {
+		b.adaptToProgram(&t)
 	}
 	return &kubeapi.StatefulSet{Meta: b.meta(), Spec: kubeapi.StatefulSetSpec{
 		Replicas: 1, ServiceName: nameOf(b.spec.Key), Selector: kubeapi.LabelSelector{MatchLabels: b.selector()},

@@ -204,6 +204,8 @@ func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
 				r.warn(who, "no node has %s of %s, so the pod waits for a larger one", need, name)
 			}
 		}
+	}
+	for _, c := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
 		r.checkImage(c.Image, nodes)
 	}
 }

@@ -102,6 +102,9 @@ type item struct {
 	err     error
 }
 
+// replaces reports whether the machine of an item replaces another one.
+func (it *item) replaces() bool { return it.machine != nil && it.machine.spec.ID != "" }
+
 func (r *review) warn(who, format string, args ...any) {
 	r.notes.add(who, warning+fmt.Sprintf(format, args...))
 }
@@ -184,11 +187,13 @@ func (r *review) dryRun(ctx context.Context) error {
 	}
 	work.Wait()
 	for _, it := range r.items {
+		r.checkProgram(it)
 		switch why := kubeapi.ReasonOf(it.err); {
-		case it.stored != nil && it.machine != nil && !belongs(it.stored, it.machine.spec):
+		case it.stored != nil && it.machine != nil && !belongs(it.stored, it.machine.owner(it.stored)):
 			r.block(it.who, "%s", reason(taken(it.stored)))
 		case it.err == nil, why == kubeapi.OverQuota: // checkQuotas has the sum
 		case why == kubeapi.NotFound: // a binding to a Role that is new too
+		case it.replaces() && strings.Contains(it.err.Error(), "already allocated"): // the node port of the former machine
 		case refusal(it.err):
 			r.block(it.who, "the cluster refuses the %s: %s", it.object.Resource().Kind, reason(it.err))
 		default:
@@ -197,6 +202,7 @@ func (r *review) dryRun(ctx context.Context) error {
 	}
 	r.listObjects()
 	r.checkPorts()
+	r.items = slices.DeleteFunc(r.items, (*item).replaces) // they take the quota and the volumes of the former machines
 	return nil
 }
 
@@ -217,7 +223,8 @@ func (r *review) listObjects() {
 func (r *review) checkPorts() {
 	fixed := map[int]string{}
 	for _, it := range r.items {
-		if _, is := it.object.(*kubeapi.Service); !is || it.machine == nil {
+		service, is := it.object.(*kubeapi.Service)
+		if !is || it.machine == nil || service.Name != nameOf(it.machine.spec.Key) { // the others are for names
 			continue
 		}
 		s := it.machine.service()

@@ -18,8 +18,10 @@ type PodTemplate struct {
 
 // PodSpec describes a pod.
 type PodSpec struct {
+	InitContainers                []Container       `json:"initContainers,omitempty"`
 	Containers                    []Container       `json:"containers"`
 	Volumes                       []Volume          `json:"volumes,omitempty"`
+	HostnameOverride              string            `json:"hostnameOverride,omitempty"` // since 1.34, KEP-4762
 	NodeName                      string            `json:"nodeName,omitempty"`
 	NodeSelector                  map[string]string `json:"nodeSelector,omitempty"`
 	Affinity                      Affinity          `json:"affinity,omitzero"`
@@ -121,12 +123,13 @@ type ClaimSource struct {
 
 // PodStatus is what a node last reported about a pod.
 type PodStatus struct {
-	Phase             string            `json:"phase,omitempty"`
-	Message           string            `json:"message,omitempty"`
-	PodIP             string            `json:"podIP,omitempty"`
-	HostIP            string            `json:"hostIP,omitempty"`
-	Conditions        []Condition       `json:"conditions,omitempty"`
-	ContainerStatuses []ContainerStatus `json:"containerStatuses,omitempty"`
+	Phase                 string            `json:"phase,omitempty"`
+	Message               string            `json:"message,omitempty"`
+	PodIP                 string            `json:"podIP,omitempty"`
+	HostIP                string            `json:"hostIP,omitempty"`
+	Conditions            []Condition       `json:"conditions,omitempty"`
+	InitContainerStatuses []ContainerStatus `json:"initContainerStatuses,omitempty"`
+	ContainerStatuses     []ContainerStatus `json:"containerStatuses,omitempty"`
 }
 
 // Condition is one aspect of the state of a pod.

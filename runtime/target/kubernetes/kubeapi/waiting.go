@@ -78,7 +78,7 @@ func (p *Pod) Obstacle() string {
 		}
 		return because("waiting for a node", message)
 	}
-	for _, c := range p.Status.ContainerStatuses {
+	for _, c := range slices.Concat(p.unfinishedInit(), p.Status.ContainerStatuses) {
 		waits, ended := c.State.Waiting, cmp.Or(c.State.Terminated, c.LastState.Terminated)
 		switch {
 		case c.State.Running != nil:
@@ -91,6 +91,13 @@ func (p *Pod) Obstacle() string {
 		}
 	}
 	return ""
+}
+
+// unfinishedInit returns the init containers that have not ended with success.
+func (p *Pod) unfinishedInit() []ContainerStatus {
+	return slices.DeleteFunc(slices.Clone(p.Status.InitContainerStatuses), func(c ContainerStatus) bool {
+		return c.State.Terminated != nil && c.State.Terminated.ExitCode == 0
+	})
 }
 
 // warning returns the last warning about an object. Only events tell that a pod was refused or a mount failed.

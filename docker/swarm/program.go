@@ -1,0 +1,220 @@
+package swarm
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/api/types/swarm"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+// A swarm has no init containers, and a config is too small for the agent. So machines that run an image share an
+// installer: a global service that puts the agent into a volume on each node that they may get. The volume is in
+// memory, and the installer keeps running, because the node empties it when no container has it mounted.
+
+// labelInstaller marks the service of an installer.
+const labelInstaller = "rbc.installer"
+
+const (
+	// restartDelay is short, because a task fails to start until the installer on its node has the agent.
+	restartDelay = 2 * time.Second
+	// releaseTime limits the removal of the volumes of an installer.
+	releaseTime = 15 * time.Second
+)
+
+// installerName returns the name of the installer and its volume. Another agent or other nodes give another one.
+func (s settings) installerName() string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q", s.Program.Installer, s.constraints))
+	domain := s.spec.Key.Domain
+	return target.Key{Domain: fmt.Sprintf("%s %x", domain, sum), App: "roboconf-agent", Scope: domain}.Name(nameLimit)
+}
+
+// agentMount is the same for machines and installers, because the first of them on a node creates the volume.
+func (s settings) agentMount(readOnly bool) mount.Mount {
+	return mount.Mount{
+		Type: mount.TypeVolume, Source: s.installerName(), Target: cluster.AgentFolder, ReadOnly: readOnly,
+		VolumeOptions: &mount.VolumeOptions{NoCopy: true, Labels: s.sharedLabels(), DriverConfig: &mount.Driver{
+			Name: "local", Options: map[string]string{"type": "tmpfs", "device": "tmpfs", "o": "mode=0755"},
+		}},
+	}
+}
+
+func (s settings) installerSpec() swarm.ServiceSpec {
+	i, labels := s.Program.Installer, s.sharedLabels()
+	labels[labelInstaller] = "true"
+	return swarm.ServiceSpec{
+		Annotations: swarm.Annotations{Name: s.installerName(), Labels: labels},
+		Mode:        swarm.ServiceMode{Global: &swarm.GlobalService{}},
+		TaskTemplate: swarm.TaskSpec{
+			Placement: &swarm.Placement{Constraints: append(slices.Clone(s.constraints), "node.platform.os == linux")},
+			ContainerSpec: &swarm.ContainerSpec{
+				Image: i.Image, Command: slices.Concat(i.Command, []string{"sleep", "infinity"}),
+				User: "0:0", Labels: labels, Mounts: []mount.Mount{s.agentMount(false)},
+				StopSignal: "SIGTERM", Healthcheck: &container.HealthConfig{Test: []string{"NONE"}},
+			},
+		},
+	}
+}
+
+// adaptToProgram changes the task of a machine that runs an image.
+func (s settings) adaptToProgram(task *swarm.TaskSpec) {
+	machine, p := task.ContainerSpec, s.Program
+	machine.Env, machine.Init = cluster.Environ(), new(false)
+	if len(s.Volumes) > 0 {
+		machine.Env = append(machine.Env, pid1.LocksVariable+"="+lockFolder)
+	}
+	machine.Mounts = append(machine.Mounts, s.agentMount(true))
+	// The host name has no generation, because programs such as RabbitMQ file their data under it.
+	if machine.Hostname = p.Hostname; p.Hostname == "" {
+		machine.Hostname = path.Base(s.spec.Key.Scope)
+	}
+	if k := s.spec.Key; !cluster.IsHostName(machine.Hostname) {
+		machine.Hostname = target.Key{App: k.App, Scope: k.Scope}.Name(nameLimit)
+	}
+	own := machine.Labels
+	machine.Labels = map[string]string{}
+	maps.Copy(machine.Labels, p.Labels)
+	maps.Copy(machine.Labels, own)
+	if p.Architecture != "" {
+		task.Placement.Platforms = []swarm.Platform{{OS: p.OS, Architecture: p.Architecture}}
+	}
+	task.RestartPolicy = &swarm.RestartPolicy{Condition: swarm.RestartPolicyConditionAny, Delay: new(restartDelay)}
+}
+
+// installerOf returns the name of the installer of a machine; "" if it has none.
+func installerOf(task swarm.TaskSpec) string {
+	for _, m := range containerOf(task).Mounts {
+		if m.Target == cluster.AgentFolder && m.ReadOnly {
+			return m.Source
+		}
+	}
+	return ""
+}
+
+// idleInstallers returns the installers that no machine uses.
+func idleInstallers(services []swarm.Service) []swarm.Service {
+	used := map[string]bool{}
+	for _, service := range services {
+		used[installerOf(service.Spec.TaskTemplate)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(services), func(service swarm.Service) bool {
+		return service.Spec.Labels[labelInstaller] == "" || used[service.Spec.Name]
+	})
+}
+
+// ensureInstaller creates the installer of a machine, unless another machine has done so. It removes idle ones with
+// the agent of an earlier manager, which no new machine can need.
+func (s session) ensureInstaller(ctx context.Context) error {
+	if s.Program == nil {
+		return nil
+	}
+	found, err := s.api.ServiceList(ctx, client.ServiceListOptions{}) // a machine may have lost its labels
+	if err != nil {
+		return err
+	}
+	own := s.installerSpec()
+	for _, idle := range idleInstallers(found.Items) {
+		if idle.Spec.Labels[target.LabelDomain] == s.spec.Key.Domain &&
+			!slices.Equal(containerOf(idle.Spec.TaskTemplate).Command, own.TaskTemplate.ContainerSpec.Command) {
+			_ = s.removeInstaller(ctx, idle) // otherwise it is a leftover
+		}
+	}
+	if slices.ContainsFunc(found.Items, func(there swarm.Service) bool { return there.Spec.Name == own.Name }) {
+		return nil
+	}
+	_, err = s.api.ServiceCreate(ctx, client.ServiceCreateOptions{
+		Spec: own, EncodedRegistryAuth: s.authFor(s.Program.Installer.Image),
+	})
+	if err != nil {
+		if _, failed := s.api.ServiceInspect(ctx, own.Name, client.ServiceInspectOptions{}); failed == nil {
+			return nil // another machine was faster
+		}
+	}
+	return err
+}
+
+// removeInstaller removes an installer, and its volumes from the nodes whose engines answer. The others are empty.
+func (s session) removeInstaller(ctx context.Context, installer swarm.Service) error {
+	inv, err := s.inventory(ctx)
+	if err == nil {
+		_, err = s.api.ServiceRemove(ctx, installer.ID, client.ServiceRemoveOptions{})
+	}
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, releaseTime)
+	defer cancel()
+	var work sync.WaitGroup
+	for _, n := range inv.nodes {
+		if slices.ContainsFunc(inv.tasks[installer.ID], func(t swarm.Task) bool { return t.NodeID == n.ID }) {
+			work.Go(func() {
+				if c, err := s.engineOf(ctx, n.Node); err == nil {
+					_ = c.removeReleased(ctx, installer.Spec.Name) // it has no data
+				}
+			})
+		}
+	}
+	work.Wait()
+	return nil
+}
+
+// restoreInstaller is ensureInstaller for a machine that exists, unless that has the agent of an earlier manager.
+func restoreInstaller(ctx context.Context, s session) error {
+	service, err := s.service(ctx)
+	if err != nil || s.Program == nil || installerOf(service.Spec.TaskTemplate) != s.installerName() {
+		return ignoreMissing(err)
+	}
+	return s.ensureInstaller(ctx)
+}
+
+// awaitsAgent begins the activity of a machine whose installer is not done.
+const awaitsAgent = "waiting for the agent from the service "
+
+// explainAgent words the error of a task that has started before its installer had the agent.
+func (s session) explainAgent(ctx context.Context, m target.Machine, installer string) target.Machine {
+	if m.Phase != target.Creating || installer == "" || !strings.Contains(m.Reason, cluster.AgentFolder+"/") ||
+		!strings.Contains(m.Reason, "no such file") {
+		return m
+	}
+	m.Reason, m.Activity = "", awaitsAgent+installer
+	tasks, _ := s.tasks(ctx, client.Filters{}.Add("service", installer)) // the state is known without them
+	for _, t := range tasks[:min(len(tasks), 2)] {
+		if t.Status.Err != "" {
+			m.Reason = t.Status.Err
+			m.Activity += ": " + m.Reason
+			break
+		}
+	}
+	return m
+}
+
+// checkNames refuses a name that a machine of another application has in the overlay, because both would answer to it.
+func (s settings) checkNames(services []swarm.Service) error {
+	for _, service := range services {
+		task := service.Spec.TaskTemplate
+		other, ours := target.KeyOf(containerOf(task).Labels)
+		if !ours || other.Domain != s.spec.Key.Domain || other.App == s.spec.Key.App || len(task.Networks) == 0 {
+			continue
+		}
+		for _, name := range task.Networks[0].Aliases {
+			if slices.Contains(s.Names, name) {
+				return fmt.Errorf("%s of the application %s has the name %s too; rename the instance, or change the key "+
+					"aliases", other.Scope, other.App, name)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,86 @@
+package swarm
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/moby/moby/api/types/swarm"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+func imageMachine(t *testing.T, scope string, lines ...string) settings {
+	t.Helper()
+	lines = append([]string{"engine.program.image = web:1", "engine.agents = x86_64=01"}, lines...)
+	s, err := read(specWith(scope, lines...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestServiceOfAnImage(t *testing.T) {
+	s := imageMachine(t, "/web", "machine.volumes = data:/data", "engine.names = web, www",
+		"engine.program.label.team = shop", "engine.program.label."+target.LabelScope+" = /other")
+	task := s.serviceSpec("net", "secret", "node").TaskTemplate
+	c := task.ContainerSpec
+	if c.Image != "web:1" || len(c.Command) != 1 || c.Hostname != "web" || c.Labels["team"] != "shop" || !s.owns(task) ||
+		!slices.Contains(c.Env, "ROBOCONF_INIT_LOCKS="+lockFolder) {
+		t.Errorf("the container is %+v", c)
+	}
+	if got := task.Networks[0].Aliases; !slices.Equal(got, []string{"web", "www"}) {
+		t.Errorf("its names are %q", got)
+	}
+	if i := s.installerSpec(); installerOf(task) != i.Name || installerOf(i.TaskTemplate) != "" || i.Mode.Global == nil {
+		t.Errorf("it mounts %+v, and the installer is %+v", c.Mounts, i)
+	}
+}
+
+func TestHostNameOutlastsAReplacement(t *testing.T) {
+	s := imageMachine(t, "/web vm")
+	first := s.serviceSpec("", "", "").TaskTemplate.ContainerSpec.Hostname
+	s.spec.Key.Gen++
+	next := s.serviceSpec("", "", "").TaskTemplate.ContainerSpec.Hostname
+	if next != first || strings.Contains(first, " ") {
+		t.Errorf("%q, then %q", first, next)
+	}
+}
+
+func TestAnotherAgentIsAnotherInstallerButNoDrift(t *testing.T) {
+	old, now := imageMachine(t, "/web"), imageMachine(t, "/web", "engine.agents = x86_64=02")
+	if d := now.differences(old.serviceSpec("", "", "")); d != nil {
+		t.Errorf("the differences are %v", d)
+	}
+	idle := idleInstallers([]swarm.Service{
+		{Spec: old.installerSpec()}, {Spec: now.installerSpec()}, {Spec: imageMachine(t, "/db").serviceSpec("", "", "")},
+	})
+	if len(idle) != 1 || idle[0].Spec.Name != now.installerName() {
+		t.Errorf("idle are %v", idle)
+	}
+}
+
+func TestTwoApplicationsCannotShareAName(t *testing.T) {
+	s, other := imageMachine(t, "/web", "engine.names = web"), imageMachine(t, "/web2", "engine.names = web, web2")
+	if err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err != nil {
+		t.Errorf("in one application: %v", err)
+	}
+	other.spec.Key.App = "blog"
+	if err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err == nil {
+		t.Error("two applications get one name")
+	}
+}
+
+func TestSuccessorGetsThePortAndTheVolume(t *testing.T) {
+	s := imageMachine(t, "/web", "machine.volumes = data:/data", "swarm.publish = host", "machine.ports = 8080:80",
+		"engine.constraint = node.role == manager")
+	inv := newInventory(threeNodes(), nil, nil, nil)
+	inv.services = []swarm.Service{{ID: "former", Spec: s.serviceSpec("", "", inv.nodes[0].ID)}}
+	s.spec.Key.Gen++
+	if _, err := inv.without(nil).place(s); err == nil {
+		t.Error("two machines get one port")
+	}
+	if _, err := inv.without([]target.Spec{{ID: "former"}}).place(s); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,198 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+)
+
+const (
+	modelCPUs = modelOptions + "cpus"
+	// modelPeers is set for all machines of an application with images.
+	modelPeers = platform.VariablePrefix + program.PeersVariable
+)
+
+// runsImage reports whether a machine with some properties of the model runs the image of a component.
+func runsImage(described map[string]string) bool { return described[model.DockerImageID] != "" }
+
+// IsBuilt reports whether it runs one that was built. Package build names those by their ids.
+func IsBuilt(described map[string]string) bool {
+	name, id := described[model.DockerImage], strings.TrimPrefix(described[model.DockerImageID], "sha256:")
+	return runsImage(described) && strings.HasPrefix(name, "roboconf/") &&
+		strings.HasSuffix(name, fmt.Sprintf("-%.12s", id))
+}
+
+// BuiltImages returns the names on this host of the images that were built for the machines of an environment, by
+// their names in its registries. The template has the images of a lock.
+func BuiltImages(environment map[string]string, t *template.Template) map[string]string {
+	all := map[string]string{}
+	for m := range platform.Machines(t.App) {
+		described, _ := platform.Described(t.App.Graph, m, t.Targets)
+		if own := target.For(environment, m.Path, m.Component); IsBuilt(described) && own[registryKey] != "" {
+			all[inRegistry(own, described[model.DockerImage])] = described[model.DockerImage]
+		}
+	}
+	return all
+}
+
+// addNames lets the other machines of an application with images reach a machine by its name and its aliases.
+func addNames(all, described map[string]string, machine string) {
+	names := targetkeys.Items(described[model.DockerAliases])
+	if _, has := described[modelPeers]; has || runsImage(described) {
+		names = append(names, path.Base(machine))
+	}
+	names = slices.DeleteFunc(names, func(name string) bool { return !cluster.IsHostName(name) })
+	if len(names) > 0 {
+		all[cluster.NamesKey] = strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ", ")
+	}
+}
+
+// addProgram adds the properties of a machine that runs an image. Its named volumes become its own, see refusals.
+func addProgram(all, described map[string]string) {
+	all[cluster.ProgramImageKey] = described[model.DockerImage]
+	if IsBuilt(described) && all[registryKey] != "" {
+		all[cluster.ProgramImageKey], all[cluster.ProgramBuiltKey] = inRegistry(all, described[model.DockerImage]), "true"
+	}
+	volumes := targetkeys.Items(all[target.VolumesKey])
+	for _, v := range mountsOf(described) {
+		if v.Kind == image.Named {
+			volumes = append(volumes, v.Source+":"+v.Target)
+		}
+	}
+	setAll(all, map[string]string{
+		target.VolumesKey:          strings.Join(volumes, ", "),
+		cluster.CPUsKey:            cmp.Or(all[cluster.CPUsKey], described[modelCPUs]),
+		cluster.ProgramAliasesKey:  described[model.DockerAliases],
+		cluster.ProgramHostnameKey: described[model.DockerHostname],
+		cluster.ProgramPlatformKey: described[model.DockerPlatform],
+	})
+	for key, value := range described {
+		if name, is := strings.CutPrefix(key, model.DockerLabelPrefix); is {
+			all[cluster.ProgramLabelPrefix+name] = value
+		}
+	}
+}
+
+// setAll sets the properties that have a value.
+func setAll(all, properties map[string]string) {
+	for key, value := range properties {
+		if value != "" {
+			all[key] = value
+		}
+	}
+}
+
+// mountsOf returns the named volumes and the binds of a machine, sorted by their folders.
+func mountsOf(described map[string]string) (list []image.Volume) {
+	for _, key := range slices.Sorted(maps.Keys(described)) {
+		if v, err := image.ParseVolume(described[key]); err == nil && strings.HasPrefix(key, model.DockerMountPrefix) {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
+// refusal says why a cluster cannot honour a key of a recipe.
+type refusal struct{ key, why string }
+
+// refusals returns what a cluster cannot honour of the images of an application, each at the line of its key.
+func (p *provider) refusals(t *template.Template) (blockers []string) {
+	users := map[string][]string{} // of the named volumes
+	for m := range platform.Machines(t.App) {
+		described, _ := platform.Described(t.App.Graph, m, t.Targets)
+		for _, v := range mountsOf(described) {
+			users[v.Source] = append(users[v.Source], m.Path)
+		}
+	}
+	for m := range platform.Machines(t.App) {
+		described, where := platform.Described(t.App.Graph, m, t.Targets)
+		if !runsImage(described) {
+			continue
+		}
+		own := target.For(p.Target, m.Path, m.Component)
+		for _, r := range slices.Concat(volumeRefusals(described, users), settingRefusals(own, described)) {
+			place := cmp.Or(lineOf(t, m.Path, r.key), where(model.DockerImageID), m.Path)
+			if text := fmt.Sprintf("%s: the key %s %s", place, r.key, r.why); !slices.Contains(blockers, text) {
+				blockers = append(blockers, text)
+			}
+		}
+	}
+	return blockers
+}
+
+// lineOf returns the file and the line at which an image on a machine has a key; "" if none has it.
+func lineOf(t *template.Template, machine, key string) string {
+	for _, i := range model.Walk(model.Find(t.App.Instances, machine).Children) {
+		if s := t.Images[i.Component]; s != nil && s.Lines[key] > 0 {
+			return fmt.Sprintf("%s:%d", s.File, s.Lines[key])
+		}
+	}
+	return ""
+}
+
+// volumeRefusals checks the mounts of a machine. users has the machines of each named volume, once for each mount.
+func volumeRefusals(described map[string]string, users map[string][]string) (list []refusal) {
+	own := targetkeys.VolumesOf(map[string]string{target.VolumesKey: described[model.DockerVolumes]})
+	for _, v := range mountsOf(described) {
+		_, _, invalid := targetkeys.ParseVolume(v.Source + ":" + v.Target)
+		machines, why := slices.Compact(slices.Clone(users[v.Source])), ""
+		switch {
+		case v.Kind == image.Bind:
+			why = ", which the nodes of a cluster do not have; copy these files into the image, or use a named volume"
+		case len(machines) > 1:
+			why = " on " + api.Few(machines) + ", but in a cluster a volume belongs to one machine"
+		case len(users[v.Source]) > 1,
+			slices.ContainsFunc(own, func(o targetkeys.Volume) bool { return o.Name == v.Source }):
+			why = " at two folders, but in a cluster a volume has one"
+		case v.ReadOnly || v.NoCopy:
+			why = " with ro or nocopy, which a cluster does not use"
+		case invalid != nil:
+			why = ", which cannot be a volume of a machine: " + invalid.Error()
+		default:
+			continue
+		}
+		list = append(list, refusal{image.KeyVolumes, "mounts " + v.Source + why})
+	}
+	return list
+}
+
+// settingRefusals checks the image, the options and the labels of a machine. own is its target.
+func settingRefusals(own, described map[string]string) (list []refusal) {
+	if IsBuilt(described) && own[registryKey] == "" {
+		list = append(list, refusal{image.KeyBuild, "needs a registry from which the nodes get the image; set " +
+			registryKey + " = REGISTRY/team in the target of the environment"})
+	}
+	for _, key := range slices.Sorted(maps.Keys(described)) {
+		if name, is := strings.CutPrefix(key, modelOptions); is && key != modelMemory && key != modelCPUs {
+			list = append(list, refusal{image.KeyOption + name, "has no effect in a cluster; remove it"})
+		}
+		name, is := strings.CutPrefix(key, model.DockerLabelPrefix)
+		if is && len(secret.References(described[key])) > 0 {
+			list = append(list, refusal{image.KeyLabel + name, "has a secret, which all users of the cluster could read"})
+		}
+	}
+	for _, name := range []struct{ key, property string }{
+		{image.KeyHostname, model.DockerHostname}, {image.KeyAliases, model.DockerAliases},
+	} {
+		for _, item := range targetkeys.Items(described[name.property]) {
+			if !cluster.IsHostName(item) {
+				list = append(list, refusal{name.key, "has " + item + ", which is no host name of at most 63 characters"})
+			}
+		}
+	}
+	return list
+}

@@ -1,0 +1,105 @@
+package cluster
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// The properties that the platform adds for applications with images.
+const (
+	// NamesKey lists the names by which the other machines of the application reach a machine.
+	NamesKey = "engine.names"
+
+	programPrefix = "engine.program."
+	// ProgramImageKey is the image that a machine runs as it is. ImageKey is then that of its Installer.
+	ProgramImageKey = programPrefix + "image"
+	// ProgramBuiltKey is set if that image was built, and is pushed only after the plan.
+	ProgramBuiltKey    = programPrefix + "built"
+	ProgramAliasesKey  = programPrefix + "aliases"
+	ProgramHostnameKey = programPrefix + "hostname"
+	ProgramPlatformKey = programPrefix + "platform"
+	ProgramLabelPrefix = programPrefix + "label."
+)
+
+// FromPlatform reports whether the platform adds a property, so that a handler does not report it as unknown.
+func FromPlatform(key string) bool {
+	return key == AgentsKey || key == target.ManagerAddress || key == NamesKey ||
+		strings.HasPrefix(key, VariablePrefix) || strings.HasPrefix(key, programPrefix)
+}
+
+// AgentFolder is where a machine with a Program and its Installer must mount one volume. No image has that folder.
+const AgentFolder = "/.roboconf"
+
+const (
+	agentFile = AgentFolder + "/roboconf-agent"
+	download  = AgentFolder + "/download"
+)
+
+// Program describes the image of a component, which a machine runs as it is. Process 1 is the agent, because the image
+// may have no shell.
+type Program struct {
+	Built            bool     // see ProgramBuiltKey
+	Aliases          []string // those of Workload.Names that the recipe asks for
+	Hostname         string   // "" if the recipe names none
+	OS, Architecture string   // as Go names them; "" for any
+	Labels           map[string]string
+	Installer        Installer
+}
+
+// Installer is a container that fetches the agent from the manager into AgentFolder.
+type Installer struct {
+	Image string
+	// Command ends with exit code 0 when the agent is there. Further arguments are a program that it becomes then.
+	Command []string
+}
+
+// Environ returns the variables of process 1 of a machine with a Program, as NAME=VALUE. They have no secret.
+func Environ() []string {
+	return []string{
+		pid1.Variable + "=1", pid1.SettingsVariable + "=" + SettingsFile, "ROBOCONF_AGENT_DATA=/var/lib/roboconf-agent",
+	}
+}
+
+// installScript returns the part of boot.sh that fetches the agent, and lines that rename it. So no machine starts
+// half of a file.
+func installScript() string {
+	_, body, _ := strings.Cut(boot, "\nhost=")
+	fetch, _, _ := strings.Cut(body, "\nvariables=(")
+	return "host=" + fetch + "\nmv -f \"$program\" \"$6\" || exit\nshift 6\ntest $# = 0 || run \"$@\"\n"
+}
+
+// runProgram makes a workload run the image of a component, if the properties name one.
+func (w *Workload) runProgram(p map[string]string, host, port string) {
+	if p[ProgramImageKey] == "" {
+		return
+	}
+	system, processor, _ := strings.Cut(strings.ToLower(p[ProgramPlatformKey]), "/")
+	processor, _, _ = strings.Cut(processor, "/")
+	w.Program = &Program{
+		Built: p[ProgramBuiltKey] != "", Aliases: targetkeys.Items(p[ProgramAliasesKey]), Hostname: p[ProgramHostnameKey],
+		OS: system, Architecture: cmp.Or(map[string]string{"x86_64": "amd64", "aarch64": "arm64"}[processor], processor),
+		Labels: family(p, ProgramLabelPrefix),
+		Installer: Installer{w.Image, []string{
+			"bash", "--norc", "-c", installScript(), "roboconf", host, port, p[AgentsKey], "", download, agentFile,
+		}},
+	}
+	w.Image, w.Command = p[ProgramImageKey], []string{agentFile}
+}
+
+// Shell returns the command of a shell on a machine, which may run the image of a component.
+func Shell(runsImage bool) []string {
+	if runsImage {
+		return []string{"sh"}
+	}
+	return []string{"bash"}
+}
+
+var hostName = regexp.MustCompile(`^\w[\w.-]{0,62}$`)
+
+// IsHostName reports whether a name can be looked up, and be that of a host. That of an instance may have blanks.
+func IsHostName(name string) bool { return hostName.MatchString(name) }

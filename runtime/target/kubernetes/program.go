@@ -1,0 +1,147 @@
+package kubernetes
+
+import (
+	"encoding/json"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/cluster"
+	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
+)
+
+// fillFolder has the claims in the container that fills them.
+const fillFolder = "/.roboconf-volumes"
+
+// adaptToProgram changes the pod of a machine that runs an image. Init containers run in their order, each to its
+// end, and an emptyDir lasts as long as the pod (Kubernetes documentation, "Init Containers" and "Volumes").
+func (b *blueprint) adaptToProgram(t *kubeapi.PodTemplate) {
+	pod, p := &t.Spec, b.Program
+	machine := &pod.Containers[0]
+	for _, v := range cluster.Environ() {
+		name, value, _ := strings.Cut(v, "=")
+		machine.Env = append(machine.Env, kubeapi.Variable{Name: name, Value: value})
+	}
+	agent := kubeapi.Mount{Name: "agent", MountPath: cluster.AgentFolder}
+	pod.Volumes = append(pod.Volumes, kubeapi.Volume{Name: agent.Name, EmptyDir: &struct{}{}})
+	// A pod needs the maximum of its init containers and its others, not their sum, but a quota wants amounts of each.
+	pod.InitContainers = []kubeapi.Container{{
+		Name: "agent", Image: p.Installer.Image, Command: p.Installer.Command, Resources: machine.Resources,
+		VolumeMounts: []kubeapi.Mount{agent},
+	}}
+	if agent.ReadOnly = true; len(b.Volumes) > 0 {
+		pod.InitContainers = append(pod.InitContainers, filler(*machine, agent))
+	}
+	machine.VolumeMounts = append(machine.VolumeMounts, agent)
+	// The controller replaces the field hostname by the name of the pod (initIdentity in pkg/controller/statefulset).
+	pod.HostnameOverride = p.Hostname
+	if p.Architecture != "" {
+		pod.NodeSelector = map[string]string{"kubernetes.io/arch": p.Architecture}
+		maps.Copy(pod.NodeSelector, b.nodes)
+	}
+	own := t.Meta.Annotations // the values of labels are too restricted for those of containers
+	t.Meta.Annotations = map[string]string{}
+	maps.Copy(t.Meta.Annotations, p.Labels)
+	maps.Copy(t.Meta.Annotations, own)
+}
+
+func runsImage(pod *kubeapi.Pod) bool {
+	isAgent := func(m kubeapi.Mount) bool { return m.MountPath == cluster.AgentFolder }
+	return slices.ContainsFunc(containerOf(pod.Spec).VolumeMounts, isAgent)
+}
+
+// filler returns the container that fills new volumes from the image, which Kubernetes does not do. The kubelet makes
+// a missing subPath only when the container that mounts it starts (makeMounts in pkg/kubelet/kubelet_pods.go).
+func filler(machine kubeapi.Container, agent kubeapi.Mount) kubeapi.Container {
+	mounts, volumes := []kubeapi.Mount{agent}, []pid1.Volume{}
+	for _, m := range machine.VolumeMounts {
+		if root := path.Join(fillFolder, m.Name); m.SubPath != "" {
+			mounts = append(mounts, kubeapi.Mount{Name: m.Name, MountPath: root})
+			volumes = append(volumes, pid1.Volume{Folder: m.MountPath, Copy: path.Join(root, m.SubPath)})
+		}
+	}
+	list, _ := json.Marshal(volumes) // it has only strings
+	return kubeapi.Container{
+		Name: "volumes", Image: machine.Image, Command: machine.Command, Resources: machine.Resources, VolumeMounts: mounts,
+		TerminationMessagePolicy: "FallbackToLogsOnError",
+		Env: []kubeapi.Variable{
+			{Name: pid1.Variable, Value: "1"},
+			{Name: pid1.FillVariable, Value: strings.ReplaceAll(string(list), "$", "$$")}, // $(NAME) would be replaced
+		},
+	}
+}
+
+// Each name of a machine is a headless Service. That resolves to the addresses of its pods, for all ports, and the
+// search list of a pod has its namespace (Kubernetes documentation, "DNS for Services and Pods"). Machines of one
+// application may share a name, so the Service has no owner, and is a leftover after the last of them.
+
+const (
+	// nameScope begins the scope in the key of such a Service. That of a machine begins with a slash.
+	nameScope = "name:"
+	// labelName begins the labels by which they select pods.
+	labelName = "rbc.name-"
+)
+
+// serviceName matches an RFC 1035 label (ValidateServiceName in pkg/apis/core/validation).
+var serviceName = regexp.MustCompile(`^[a-z]([-a-z0-9]{0,61}[a-z0-9])?$`)
+
+func isServiceName(name string) bool { return serviceName.MatchString(strings.ToLower(name)) }
+
+// nameKeys returns the keys of the names that a Service can have.
+func (b *blueprint) nameKeys() (keys []target.Key) {
+	for _, name := range b.Names {
+		k := target.Key{Domain: b.spec.Key.Domain, App: b.spec.Key.App, Scope: nameScope + strings.ToLower(name)}
+		if isServiceName(name) && !slices.Contains(keys, k) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
+func nameLabel(k target.Key) string { return labelName + k.Token() }
+
+func (b *blueprint) nameService(k target.Key) *kubeapi.Service {
+	s := target.Spec{Key: k, Origin: b.spec.Origin}
+	return &kubeapi.Service{Meta: b.metaFor(strings.TrimPrefix(k.Scope, nameScope), s), Spec: kubeapi.ServiceSpec{
+		Type: clusterIP, ClusterIP: "None", Selector: map[string]string{nameLabel(k): "true"}, PublishNotReadyAddresses: true,
+	}}
+}
+
+// owner returns the machine, or the name if an object is the Service of one.
+func (b *blueprint) owner(o kubeapi.Object) target.Spec {
+	if k, _ := target.KeyOf(o.Metadata().Annotations); slices.Contains(b.nameKeys(), k) {
+		return target.Spec{Key: k}
+	}
+	return b.spec
+}
+
+// checkProgram refuses the keys of a recipe that this cluster cannot honour. It reads the pod of a dry run.
+func (r *review) checkProgram(it *item) {
+	pod, is := it.object.(*kubeapi.Pod)
+	if !is || it.machine == nil {
+		return
+	}
+	const rule = "a name in Kubernetes has only letters, digits and dashes, and begins with a letter"
+	p := it.machine.Program
+	for _, name := range it.machine.Names {
+		if p != nil && slices.Contains(p.Aliases, name) && !isServiceName(name) {
+			r.block(it.who, "the key aliases has %s, but %s", name, rule)
+		} else if !isServiceName(name) {
+			r.warn(it.who, "the name %s does not resolve, because %s", name, rule)
+		}
+	}
+	unknown := it.err != nil && strings.Contains(it.err.Error(), "hostnameOverride")
+	switch {
+	case p == nil:
+	// A server without the feature gate drops the field, and one before 1.34 refuses it.
+	case p.Hostname != "" && (pod.Spec.HostnameOverride == "" || unknown):
+		r.block(it.who, "the key hostname needs the feature HostnameOverride of Kubernetes, and a name in lower case")
+	case p.Hostname == "" && len(it.machine.Volumes) > 0:
+		r.warn(it.who, "a replaced machine gets another host name; if its program files data under that, "+
+			"set the key hostname")
+	}
+}
