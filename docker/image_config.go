@@ -45,6 +45,25 @@ func FamiliarName(name string) string {
 	return reference.FamiliarString(reference.TagNameOnly(named))
 }
 
+// Pinned returns the name of an image of the engine with the digest that it has in its registry. An image that has
+// never been there has none.
+func (e *Engine) Pinned(ctx context.Context, name string) (string, error) {
+	found, err := e.api.ImageInspect(ctx, name)
+	if err != nil {
+		return name, fmt.Errorf("inspect the image %s: %w", name, shorten(err))
+	}
+	named, err := reference.ParseNormalizedNamed(name)
+	if err != nil || strings.Contains(name, "@") {
+		return name, err
+	}
+	for _, known := range slices.Sorted(slices.Values(found.RepoDigests)) {
+		if repository, digest, _ := strings.Cut(known, "@"); FamiliarName(repository) == FamiliarName(named.Name()) {
+			return name + "@" + digest, nil
+		}
+	}
+	return name, nil
+}
+
 // Config returns the configuration of an image of the engine.
 func (e *Engine) Config(ctx context.Context, name string) (ImageConfig, error) {
 	found, err := e.api.ImageInspect(ctx, name)

@@ -65,6 +65,9 @@ func (b buildStep) run(ctx context.Context, t *template.Template) error {
 	defer e.Close()
 	q := b.request(t)
 	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
+	if err == nil {
+		err = b.pinPulled(ctx, e, lock)
+	}
 	if err != nil {
 		return err
 	}

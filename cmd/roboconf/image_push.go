@@ -4,15 +4,22 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"maps"
+	"os"
 	"os/exec"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform/cluster"
 )
 
@@ -51,17 +58,84 @@ func pushImages(ctx context.Context, s streams, e *docker.Engine, images map[str
 		if err != nil {
 			return err
 		}
-		if err := e.TagForOthers(ctx, tag, name); err != nil {
+		if err := pushImage(ctx, e, tag, name, s.err); err != nil {
 			return err
-		}
-		push := exec.CommandContext(ctx, "docker", "--host", e.Host(), "push", "--", name)
-		push.Stdout, push.Stderr = s.err, s.err
-		if err := push.Run(); err != nil {
-			return fmt.Errorf("push the image %s: %w", name, err)
 		}
 		if _, err := fmt.Fprintln(s.out, name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// pushImage runs docker push, so that the logins of the user apply.
+func pushImage(ctx context.Context, e *docker.Engine, tag, name string, output io.Writer) error {
+	if err := e.TagForOthers(ctx, tag, name); err != nil {
+		return err
+	}
+	push := exec.CommandContext(ctx, "docker", "--host", e.Host(), "push", "--", name)
+	push.Stdout, push.Stderr = output, output
+	if err := push.Run(); err != nil {
+		return fmt.Errorf("push the image %s: %w", name, err)
+	}
+	return nil
+}
+
+// clusterTarget returns the target of the environment if that is a cluster, else nil. The plan reports invalid files.
+func (b buildStep) clusterTarget() map[string]string {
+	if b.environment == "" {
+		return nil
+	}
+	e, _ := environment.Read(b.dir, b.environment)
+	if about, _ := targetkeys.Find(e.Target["handler"]); !about.IsCluster() {
+		return nil
+	}
+	return e.Target
+}
+
+// pinPulled adds their digests to the names of pulled images for a cluster. A node pulls whenever it gets a machine,
+// and the tag may stand for another image by then.
+func (b buildStep) pinPulled(ctx context.Context, e *docker.Engine, lock template.Lock) (err error) {
+	if b.clusterTarget() == nil {
+		return nil
+	}
+	for _, locked := range lock.Components {
+		if p := locked.Properties; err == nil && !cluster.IsBuilt(p) {
+			p[model.DockerImage], err = e.Pinned(ctx, p[model.DockerImage])
+		}
+	}
+	return err
+}
+
+// push sends the images that were built for a cluster to its registry. It runs when a plan has been accepted, because
+// that names the files which an image should not publish.
+func (b buildStep) push(ctx context.Context) error {
+	own := b.clusterTarget()
+	if own == nil || !build.MayHaveImages(b.dir) {
+		return nil
+	}
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return err
+	}
+	t, err := deployment.ReadBuilt(root, b.dir, b.environment)
+	if err != nil {
+		return err
+	}
+	images := cluster.BuiltImages(own, t)
+	if len(images) == 0 {
+		return nil
+	}
+	return withEngine(ctx, func(e *docker.Engine) error {
+		for _, name := range slices.Sorted(maps.Keys(images)) {
+			b.progress("pushing " + name)
+			var output strings.Builder
+			if err := pushImage(ctx, e, images[name], name, &output); err != nil {
+				lines := strings.Split(strings.TrimSpace(output.String()), "\n")
+				return fmt.Errorf("%w; nothing was changed; check engine.registry and docker login\n  | %s",
+					err, lines[len(lines)-1])
+			}
+		}
+		return nil
+	})
 }

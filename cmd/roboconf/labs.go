@@ -109,6 +109,9 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	in.Build = func(ctx context.Context, progress func(string)) error {
 		return buildStep{dir: d.Source, environment: d.Environment, choices: q.Choices, progress: progress}.runSaved(ctx)
 	}
+	in.Push = func(ctx context.Context, progress func(string)) error {
+		return buildStep{dir: d.Source, environment: d.Environment, progress: progress}.push(ctx)
+	}
 	in.ShareKeys = func(ctx context.Context, missing []string) error {
 		_, err := shareSealingKeys(ctx, d.Client, missing)
 		return err

@@ -137,6 +137,11 @@ func (u *upRun) send(ctx context.Context, p api.Plan) (err error) {
 			return err
 		}
 	}
+	if p.Doable > 0 && !u.back { // the images of a release are in the registry
+		if err := u.buildStep(u.dir, u.out.say).push(ctx); err != nil {
+			return err
+		}
+	}
 	err = client.Stream(u.answered(ctx), u.c, api.PostApply, q, func(part api.ApplyPart) error {
 		u.applying = u.applying || part.Plan != nil && part.Plan.Digest == p.Digest
 		u.begun = cmp.Or(part.Release, u.begun)
@@ -196,6 +201,9 @@ func (u *upRun) reload(ctx context.Context) (release int) {
 		failure = "nothing was changed: "
 		if err = p.Blocked(); err == nil {
 			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
+		}
+		if err == nil {
+			err = u.buildStep(u.dir, u.out.say).push(ctx)
 		}
 		if err == nil {
 			failure, q.Shown = "not all changes could be applied: ", p.Digest

@@ -15,7 +15,7 @@ var Cluster = []Key{
 	},
 	{
 		Name: "engine.registry", Example: "REGISTRY/team",
-		Does: "Where `roboconf image push` puts the images with the packages of the model, and machines get them.",
+		Does: "Where machines get built images: those of components from `push`, others from `roboconf image push`.",
 	},
 	{
 		Name: "engine.cpus", Type: Amount, Example: "0.5", Model: true,

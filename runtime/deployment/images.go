@@ -59,6 +59,19 @@ func readLock(root, dir, environment string) (l template.Lock, err error) {
 	return l, nil
 }
 
+// ReadBuilt is ReadTemplate with the images of the last build. root is that of Root.
+func ReadBuilt(root, dir, environment string) (*template.Template, error) {
+	l, err := readLock(root, dir, environment)
+	if err != nil {
+		return nil, err
+	}
+	t, err := ReadTemplate(dir, environment)
+	if err != nil {
+		return nil, err
+	}
+	return t.WithImages(l), nil
+}
+
 // runsImages reports whether the machines of the deployment get the images of their components.
 func (f *Record) runsImages() bool { return f.Platform().Containers && f.Recipes == Run }
 

@@ -77,6 +77,8 @@ type Deployment struct {
 	Changes func() Change
 	// Build gets the images of the saved files, before a plan is made for them; it may be nil.
 	Build func(ctx context.Context, progress func(string)) error
+	// Push sends those images to the registry of a cluster, before their plan is applied; it may be nil.
+	Push func(ctx context.Context, progress func(string)) error
 	// ShareKeys gives the manager those of the missing secrets that are keys of sealed values; it may be nil.
 	ShareKeys func(ctx context.Context, missing []string) error
 	// Reopen opens the deployment again, with another manager.
