@@ -30,7 +30,9 @@ var cache, errCache = os.UserCacheDir()
 func CacheDir() (string, error) { return filepath.Join(cache, "roboconf-tests"), errCache }
 
 func swarm() (string, error) {
-	return "swarm", bed(map[string]string{"docker.io": "dockerd", "openssh-server": "/usr/sbin/sshd"})
+	return "swarm", bed(map[string]string{
+		"busybox-static": "/bin/busybox", "docker.io": "dockerd", "openssh-server": "/usr/sbin/sshd",
+	})
 }
 
 func kubernetes() (string, error) {

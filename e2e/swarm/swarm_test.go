@@ -55,6 +55,7 @@ func (b bed) runParts(t *testing.T) {
 	parts.Go(func() { t.Run("contract", b.contract) })
 	t.Run("refusals", b.refusals)
 	t.Run("the engine is away", b.away)
+	t.Run("images", b.images)
 	t.Run("volumes", b.volumes)
 	t.Run("registry", b.registry)
 	parts.Wait()
