@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -110,7 +111,8 @@ var errSetup = errors.New("the snapshot does not exist")
 func TestVolumePropertiesOfContainers(t *testing.T) {
 	t.Parallel()
 	const variable, reference = "docker.option.env.X", "${secret:cloud}"
-	files := &template.Template{Targets: []template.Target{
+	app := &model.Application{Graph: model.NewGraph([]*model.Component{{Name: "VM"}}, nil)}
+	files := &template.Template{App: app, Targets: []template.Target{
 		{Component: "VM", Text: "handler = docker\ndocker.volumes = data:/srv\ndocker.endpoint = unix:///model\n"},
 	}}
 	for _, machines := range []platform.Kind{container.Kind, cloud.Kind} {
