@@ -65,6 +65,7 @@ e2e-setup: build ## build and check the programs and images of make e2e
 	go -C tools/ec2fake build -ldflags '-s -w' -o ../../bin/ec2fake .
 	go -C tools/openapi build -ldflags '-s -w' -o ../../bin/ tool
 	$(BUILD) -o bin/library ./testdata/released/library
+	GOOS=linux $(BUILD) -o bin/project-server ./e2e/projects/server
 	go run ./e2e/prepare
 
 soak: e2e-setup ## run all tests with new seeds and with kills at every step, ROUNDS times

@@ -1,0 +1,30 @@
+package e2e
+
+import (
+	"fmt"
+	"os/exec"
+	"strings"
+)
+
+// What the tests of projects with a Dockerfile or a Compose file need.
+var (
+	Compose  = Need{"compose", compose}    // Compose 2 with buildx, as plug-ins of the docker command
+	StandIns = Need{"stand-ins", standIns} // the images that those projects name, real ones or stand-ins
+)
+
+func compose() (string, error) {
+	for _, plugin := range []string{"buildx", "compose"} {
+		if err := exec.Command("docker", plugin, "version").Run(); err != nil {
+			return "", fmt.Errorf("docker has no plug-in %s (conda-forge: docker-%[1]s)", plugin)
+		}
+	}
+	return "docker compose", nil
+}
+
+func standIns() (string, error) {
+	const images = "busybox nginx:alpine redis:7-alpine"
+	if err := exec.Command("docker", append([]string{"image", "inspect"}, strings.Fields(images)...)...).Run(); err != nil {
+		return "", fmt.Errorf("the engine lacks one of %s: pull them, or run make stand-ins IMAGES=%[1]q", images)
+	}
+	return images, nil
+}

@@ -1,0 +1,90 @@
+//go:build e2e
+
+package projects
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e"
+)
+
+func newShop(t testing.TB) *project {
+	e2e.Compose.Require(t)
+	p := newProject(t, "shop")
+	p.write(".env", fmt.Sprintf("PORT=%d\nOWNER=the-env-file\n", p.port))
+	return p
+}
+
+// visitShop starts the shop, rebuilds one service, and returns all answers.
+func visitShop(p *project, up func()) (answers []string) {
+	visit := func() {
+		for _, path := range []string{"/about", "/visit", "/site/index.txt", "/assets/logo.txt", "/assets/visits.txt"} {
+			answers = append(answers, p.get(path))
+		}
+	}
+	up()
+	visit()
+	p.write("site/index.txt", "the edited page\n")
+	p.write("web/version", "two\n")
+	up()
+	visit()
+	return answers
+}
+
+func TestShopAnswersAsUnderCompose(t *testing.T) {
+	t.Parallel()
+	peer := newShop(t)
+	t.Cleanup(func() { peer.run("docker", "compose", "down", "--volumes", "--timeout=0") })
+	want := visitShop(peer, func() {
+		peer.run("docker", "compose", "up", "--build", "--wait", "--timeout=0")
+		peer.run("docker", "compose", "exec", "proxy", "nginx", "-s", "reload") // web may have another address now
+	})
+	peer.expect(strings.Join(want, "|"), `^one lab of the-env-file as 1000:0, home /\|1\|the mounted page\|made by root\|1\|two .*\|2\|the edited`)
+
+	p := newShop(t)
+	p.run("roboconf", "init")
+	p.run("roboconf", "check", "--strict")
+	p.run("roboconf", "sim")
+	if out, code := p.try("grep", "-r", "the-env-file", "roboconf"); code != 1 {
+		t.Errorf("the model has a value of .env: %s", out)
+	}
+	var others []string
+	got := visitShop(p, func() {
+		p.up()
+		others = append(others, p.container("proxy")+p.container("db"))
+	})
+	if !slices.Equal(got, want) || others[0] != others[1] {
+		t.Errorf("the answers are\n%q\nnot\n%q\nthe containers of proxy and database: %q", got, want, others)
+	}
+}
+
+// BenchmarkUp starts the shop with both programs in turn. A cold start has no container, and builds the last layer
+// of an image. A warm one finds everything running.
+func BenchmarkUp(b *testing.B) {
+	ours, peer := newShop(b), newShop(b)
+	ours.run("roboconf", "init")
+	var cold, warm [2]time.Duration
+	measure := func(k int, p *project, up func()) {
+		p.write("web/version", fmt.Sprintln(time.Now().UnixNano()))
+		for _, sum := range []*time.Duration{&cold[k], &warm[k]} {
+			began := time.Now()
+			up()
+			*sum += time.Since(began)
+		}
+	}
+	for b.Loop() {
+		measure(0, ours, func() { ours.up() })
+		ours.run("roboconf", "down", "--volumes")
+		measure(1, peer, func() { peer.run("docker", "compose", "up", "--build", "--wait") })
+		peer.run("docker", "compose", "down", "--volumes", "--timeout=0")
+	}
+	for name, sums := range map[string][2]time.Duration{"cold": cold, "warm": warm} {
+		b.ReportMetric(sums[0].Seconds()/float64(b.N), name+"-s")
+		b.ReportMetric(sums[1].Seconds()/float64(b.N), name+"-compose-s")
+		b.ReportMetric(sums[0].Seconds()/sums[1].Seconds(), name+"-ratio")
+	}
+}

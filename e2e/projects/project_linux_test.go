@@ -1,0 +1,150 @@
+//go:build e2e
+
+package projects
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/testenv"
+)
+
+// project is a copy of a folder of testdata, with a user who has a state of their own.
+type project struct {
+	t       testing.TB
+	dir     string
+	environ []string
+	port    int
+}
+
+func newProject(t testing.TB, name string) *project {
+	t.Helper()
+	e2e.Docker.Require(t)
+	e2e.StandIns.Require(t)
+	top, err := os.MkdirTemp("", "project") // the path of a socket is short
+	if err != nil {
+		t.Fatal(err)
+	}
+	listener, err := freeport.Listen("127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &project{t: t, dir: filepath.Join(top, name+strings.TrimPrefix(filepath.Base(top), "project")), port: listener.Addr().(*net.TCPAddr).Port}
+	p.must(listener.Close())
+	p.environ = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(top, "state"), "XDG_CONFIG_HOME="+filepath.Join(top, "config"),
+		"XDG_DATA_HOME="+filepath.Join(top, "data"), "LC_ALL=C", "COMPOSE_BAKE=false")
+	p.must(os.CopyFS(p.dir, os.DirFS(filepath.Join("testdata", name))))
+	t.Cleanup(func() {
+		if out, code := p.try("roboconf", "down", "--volumes"); code != 0 && t.Failed() {
+			t.Log(out)
+		}
+		tags, _ := p.try("docker", "images", "--format={{.Repository}}:{{.Tag}}")
+		for tag := range strings.FieldsSeq(tags) {
+			if strings.Contains(tag, filepath.Base(p.dir)) {
+				p.try("docker", "rmi", tag)
+			}
+		}
+		testenv.KeepLogs(t, top)
+		p.must(os.RemoveAll(top))
+	})
+	return p
+}
+
+func (p *project) must(err error) {
+	p.t.Helper()
+	if err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+func (p *project) write(name, text string) {
+	p.t.Helper()
+	p.must(os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o644))
+}
+
+func (p *project) read(name string) string {
+	p.t.Helper()
+	text, err := os.ReadFile(filepath.Join(p.dir, name))
+	p.must(err)
+	return string(text)
+}
+
+func (p *project) command(program string, args ...string) *exec.Cmd {
+	if program == "roboconf" {
+		program = e2e.Program(p.t, program)
+	}
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Env = p.dir, p.environ
+	return cmd
+}
+
+// try runs a command in the project, and returns its output and its exit code.
+func (p *project) try(program string, args ...string) (string, int) {
+	out, err := p.command(program, args...).CombinedOutput()
+	if exit, is := errors.AsType[*exec.ExitError](err); is {
+		return string(out), exit.ExitCode()
+	}
+	p.must(err)
+	return string(out), 0
+}
+
+// run runs a command that must succeed.
+func (p *project) run(program string, args ...string) string {
+	p.t.Helper()
+	out, code := p.try(program, args...)
+	if code != 0 {
+		p.t.Fatalf("%s %q ends with %d:\n%s", program, args, code, out)
+	}
+	return out
+}
+
+func (p *project) up() string {
+	p.t.Helper()
+	return p.run("roboconf", "up", "--until", "started")
+}
+
+// expect fails unless a text matches some patterns.
+func (p *project) expect(text string, patterns ...string) {
+	p.t.Helper()
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(text) {
+			p.t.Fatalf("no match for %q in:\n%s", pattern, text)
+		}
+	}
+}
+
+// get sends one request, without a retry.
+func (p *project) get(path string) string {
+	p.t.Helper()
+	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
+	answer, err := client.Get(fmt.Sprintf("http://127.0.0.1:%d%s", p.port, path))
+	p.must(err)
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	if p.must(err); answer.StatusCode != http.StatusOK {
+		p.t.Fatalf("GET %s: %s", path, answer.Status)
+	}
+	return strings.TrimSpace(string(text))
+}
+
+// container returns the id of the container of a machine.
+func (p *project) container(machine string) string {
+	p.t.Helper()
+	id := strings.Fields(p.run("docker", "ps", "--quiet", "--filter", "name=^"+filepath.Base(p.dir)+"-"+machine+"-"))
+	if len(id) != 1 {
+		p.t.Fatalf("the containers of %s are %q", machine, id)
+	}
+	return id[0]
+}

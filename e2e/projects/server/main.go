@@ -1,0 +1,56 @@
+//go:build linux
+
+// Command server is the program of the project that runs on an empty image. Its page says how it was started.
+package main
+
+import (
+	"fmt"
+	"log"
+	"net/http"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+)
+
+const starts = "/data/starts"
+
+func main() {
+	if os.Args[1] == "health" {
+		if _, err := http.Get("http://127.0.0.1:8080/"); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
+	version, err := os.ReadFile("version")
+	if err != nil || string(version) == "broken\n" {
+		log.Fatal("this version cannot start")
+	}
+	note("start")
+	stop := make(chan os.Signal, 1)
+	signal.Notify(stop, syscall.SIGUSR1)
+	go func() {
+		<-stop
+		note("stop")
+		os.Exit(0)
+	}()
+	for _, line := range []string{"first line", "second line"} { // as nginx does with its logs
+		if err := os.WriteFile("/dev/stdout", []byte(line+"\n"), 0); err != nil {
+			log.Fatal(err)
+		}
+	}
+	log.Fatal(http.ListenAndServe(":8080", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		dir, _ := os.Getwd()
+		notes, _ := os.ReadFile(starts)
+		fmt.Fprintf(w, "%s as %d:%d in %s with %s, %s:%s", strings.TrimSpace(string(version)), os.Getuid(), os.Getgid(), dir,
+			os.Args[1], os.Getenv("GREETING"), notes)
+	})))
+}
+
+// note appends a word to a file in the volume of the image.
+func note(word string) {
+	before, _ := os.ReadFile(starts) // it is missing at first
+	if err := os.WriteFile(starts, append(before, " "+word...), 0o644); err != nil {
+		log.Fatal(err)
+	}
+}

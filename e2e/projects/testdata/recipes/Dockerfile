@@ -1,0 +1,4 @@
+FROM busybox
+ARG VERSION
+RUN printf %s "$VERSION" >/version
+VOLUME /volume
