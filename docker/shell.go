@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -43,10 +45,14 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command 
 
 // Shell is Handler.Shell for any container.
 func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []string) (int, error) {
-	note := fmt.Sprintf("/tmp/.roboconf-shell-%d", time.Now().UnixNano())
+	dir, err := e.shellDir(ctx, id)
+	if err != nil {
+		return 0, err
+	}
+	note := fmt.Sprintf("/dev/shm/.roboconf-shell-%d", time.Now().UnixNano()) // every container can write there
 	tty := t.Size != nil
 	o := client.ExecCreateOptions{
-		AttachStdin: true, AttachStdout: true, AttachStderr: true, TTY: tty, WorkingDir: "/root",
+		AttachStdin: true, AttachStdout: true, AttachStderr: true, TTY: tty, WorkingDir: dir,
 		Env: []string{"TERM=xterm-256color"}, Cmd: append([]string{"sh", "-c", shellRun, "sh", note}, command...),
 	}
 	made, err := e.api.ExecCreate(ctx, id, o)
@@ -85,6 +91,18 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 	}
 	got, err := e.api.ExecInspect(ctx, made.ID, client.ExecInspectOptions{})
 	return got.ExitCode, err
+}
+
+// shellDir returns the folder in which a shell begins; "" for that of an image that runs as it is.
+func (e *Engine) shellDir(ctx context.Context, id string) (string, error) {
+	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	if err != nil || !slices.Contains(got.Container.Config.Env, pid1.Variable+"=1") {
+		return "/root", err
+	}
+	if _, err = e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: "/bin/sh"}); absent(err) {
+		return "", &target.Error{Op: "open a shell", Target: Name, Class: target.Invalid, Err: errors.New("its image has no /bin/sh")}
+	}
+	return "", err
 }
 
 // follow sends the size of the terminal to the engine at the start, because the engine ignores the initial size, and

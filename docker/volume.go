@@ -112,7 +112,7 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan
 	if err != nil {
 		return plan, err
 	}
-	for _, v := range all {
+	for _, v := range slices.DeleteFunc(all, func(v Volume) bool { return v.Path == sharedScope }) {
 		labels := map[string]string{LabelDomain: v.Deployment, LabelApp: v.App, LabelScope: v.Path}
 		if v.Deployment == s.Key.Domain { // the engine does not store the environment
 			labels[target.LabelEnvironment] = s.Origin.Environment
