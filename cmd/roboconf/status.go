@@ -344,10 +344,16 @@ func addresses(published string) []string {
 	var all []string
 	for _, port := range strings.Fields(published) {
 		outside, inside, _ := strings.Cut(port, "->")
-		all = append(all, fmt.Sprintf("port %s: http://%s", inside, outside))
+		if !slices.Contains(notHTTP, inside) {
+			outside = "http://" + outside
+		}
+		all = append(all, fmt.Sprintf("port %s: %s", inside, outside))
 	}
 	return all
 }
+
+// notHTTP are the usual ports of databases, queues and debuggers.
+var notHTTP = []string{"1433", "1883", "3306", "5432", "5672", "5678", "6379", "9092", "9229", "11211", "27017"}
 
 func reasonOf(reason string) string {
 	if reason == "" {
