@@ -201,8 +201,8 @@ func (h *Handler) HasOtherImage(ctx context.Context, s target.Spec) (bool, error
 	if err != nil {
 		return false, ignoreAbsent(err)
 	}
-	named, err := e.api.ImageInspect(ctx, with.image.Tag)
-	return err == nil && named.ID != there.Image, ignoreAbsent(err)
+	id, current, err := e.ImageID(ctx, with.image)
+	return err == nil && id != "" && (!current || id != there.Image), err
 }
 
 func ignoreAbsent(err error) error {

@@ -8,11 +8,13 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -134,6 +136,11 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 		all[platform.VariablePrefix+name] = value
 	}
 	all["handler"], all["docker.network"], all["docker.recipes"] = docker.Name, p.network, p.deployment.Recipes
+	if all[model.DockerImageID] != "" && len(agent) > 0 { // it runs twice there, also as process 1
+		if small := filepath.Join(filepath.Dir(agent[0]), platform.AgentProgram); platform.IsFile(small) {
+			agent = []string{small, "--drain=2s"}
+		}
+	}
 	all["docker.agent"], all["docker.agent.args"] = platform.SplitAgent(agent)
 	return all
 }
