@@ -90,7 +90,7 @@ func (b *Builder) Build(
 	if b.kind == engineAPI {
 		err = b.buildByAPI(ctx, q, files, draft, log)
 	} else {
-		err = b.buildByCommand(ctx, q, files, draft, log)
+		err = b.buildWithFrontend(ctx, q, files, draft, log)
 	}
 	if err != nil {
 		return "", err
@@ -139,6 +139,34 @@ func (e *Engine) isPodman(ctx context.Context) bool {
 		}
 	}
 	return false
+}
+
+const (
+	// noContexts is how a frontend before 1.4 refuses --build-context, such as the one inside Docker Engine 20.10
+	// (validateCaps in frontend/dockerfile/builder of BuildKit).
+	noContexts     = "unsupported frontend capability moby.buildkit.frontend.contexts"
+	frontendArg    = "BUILDKIT_SYNTAX"
+	stableFrontend = "docker/dockerfile:1"
+)
+
+// syntaxDirective matches the line with which a Dockerfile chooses its frontend.
+var syntaxDirective = regexp.MustCompile(`(?im)^\s*#\s*syntax\s*=`)
+
+// buildWithFrontend builds by a command. If the frontend of the engine has no further contexts, and the project chose
+// no other, it builds again with the stable one.
+func (b *Builder) buildWithFrontend(
+	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
+) error {
+	err := b.buildByCommand(ctx, q, files, tag, log)
+	chosen := q.Args[frontendArg] != "" || files != nil && syntaxDirective.MatchString(files.Text)
+	if err == nil || chosen || !strings.Contains(err.Error(), noContexts) {
+		return err
+	}
+	log.progress.say("this engine needs %s for further build contexts", stableFrontend)
+	args := map[string]string{}
+	maps.Copy(args, q.Args)
+	q.Args, args[frontendArg] = args, stableFrontend
+	return b.buildByCommand(ctx, q, files, tag, newBuildLog(files, log.progress))
 }
 
 // interruptGrace is how long a builder may take to cancel its build.

@@ -1,0 +1,49 @@
+//go:build unix
+
+package docker
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+)
+
+// oldEngine is a docker command that counts its calls, and fails with $REFUSAL unless it gets the stable frontend.
+const oldEngine = `#!/bin/sh
+echo call >>"$0.calls"
+case "$*" in *--build-arg=BUILDKIT_SYNTAX=docker/dockerfile:1\ *) exit 0 ;; esac
+echo "ERROR: failed to solve: $REFUSAL" >&2
+exit 1
+`
+
+func TestAnOldEngineGetsAFrontendForFurtherContexts(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "docker"), []byte(oldEngine), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir)
+	for name, c := range map[string]struct {
+		refusal, text string
+		args          map[string]string
+		builds        bool
+	}{
+		"no contexts":      {refusal: noContexts, builds: true},
+		"another failure":  {refusal: "no space left"},
+		"its own syntax":   {refusal: noContexts, text: "# syntax=docker/dockerfile:1.2\n"},
+		"its own argument": {refusal: noContexts, args: map[string]string{frontendArg: "other"}},
+	} {
+		t.Setenv("REFUSAL", c.refusal)
+		b, files := &Builder{Engine: &Engine{}, kind: buildx}, &dockerfile.Context{Text: c.text + "FROM base\n"}
+		q := Build{Context: dir, Args: c.args, Contexts: map[string]string{"base": "docker-image://a"}}
+		err := b.buildWithFrontend(t.Context(), q, files, "t", newBuildLog(files, nil))
+		calls, _ := os.ReadFile(filepath.Join(dir, "docker.calls"))
+		again := strings.Count(string(calls), "call") == 2
+		if (err == nil) != c.builds || again != c.builds {
+			t.Errorf("%s: calls %q, %v", name, calls, err)
+		}
+		_ = os.Remove(filepath.Join(dir, "docker.calls"))
+	}
+}
