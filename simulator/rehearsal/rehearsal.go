@@ -98,15 +98,19 @@ func simulate(s Scene) *result {
 	return r
 }
 
-// addLosses lists the steps that undeploy something with data. Surge copies have none of their own.
+// addLosses lists the steps that undeploy something with data. Surge copies have none of their own, and an image has
+// its data in volumes, which the machine that replaces its own gets.
 func (r *result) addLosses() {
-	s, surge := r.scene, map[string]bool{}
+	s, harmless := r.scene, map[string]bool{}
 	for _, st := range s.statuses {
-		surge[st.Path] = st.Surge
+		harmless[st.Path] = st.Surge
+	}
+	for _, machine := range s.Plan.Machines {
+		harmless[machine] = harmless[machine] || runsImage(s.Old, machine)
 	}
 	for _, step := range s.Plan.Steps {
-		temporary := surge[step.Path] || s.Plan.Surge[step.Path] != ""
-		if step.Kind == plan.Undeploy && step.Destroy && !temporary && !isStandIn(s.Old, step.Path) {
+		spared := harmless[step.Path] || s.Plan.Surge[step.Path] != ""
+		if step.Kind == plan.Undeploy && step.Destroy && !spared && !isStandIn(s.Old, step.Path) {
 			r.Losses = append(r.Losses, api.Loss{Number: shownNumber(s.Plan, step.Number), Path: step.Path})
 			r.Lost = r.Losses[0].Number
 		}
@@ -148,6 +152,15 @@ func (r *result) addInvariants() {
 		}
 	}
 	r.Violations, r.Serving = violations(c, x, always), serving(newCensus(r.scene, x, r.ages), x)
+}
+
+// runsImage reports whether a machine has an image and no other software.
+func runsImage(app *model.Application, machine string) bool {
+	if app == nil {
+		return false
+	}
+	i := model.Find(app.Instances, machine)
+	return i != nil && len(i.Children) == 1 && app.Graph.Policy(i.Children[0].Component).Image
 }
 
 // isStandIn reports whether an instance only stands for a service that exists elsewhere, so that it has no data.
