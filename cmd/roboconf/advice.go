@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 )
@@ -17,7 +19,7 @@ type selector struct {
 
 // selectorOf returns the selector of the application in a folder.
 func selectorOf(dir, environment string) selector {
-	dir = relativeToCurrent(dir)
+	dir = relativeToCurrent(cmp.Or(workspace.RootOf(dir), dir))
 	if dir == "." {
 		return selector{environment: environment}
 	}

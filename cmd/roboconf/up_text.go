@@ -215,8 +215,8 @@ func (w *upWriter) change(at string, e feed.Event) {
 		text = fmt.Sprintf("%s %s is still %s  %s", at, e.Path, to, e.Cause)
 	}
 	if fresh {
-		if e.Failure.Message != e.Cause {
-			text += failureOf(e.Failure)
+		if why := failureOf(e.Failure); e.Failure.Message != e.Cause && why != " ("+e.Cause+")" {
+			text += why
 		}
 		printed := ""
 		if w.output != nil {
