@@ -68,6 +68,10 @@ type Application struct {
 	Services []Service
 	// Sources are the files that were read, as notes name them.
 	Sources []string
+	// Secrets is empty.
+	//
+	// Deprecated: a value that is secret stays where the project has it.
+	Secrets []string
 }
 
 // Service describes a converted service.
@@ -104,6 +108,11 @@ const (
 	ToDo    Fate = "to write"
 	Left    Fate = "left out"
 )
+
+// Offered is the fate of no note.
+//
+// Deprecated: images run as they are, so no package is offered in their place.
+const Offered Fate = "offered"
 
 // Read reads one Compose file; see ReadFrom.
 func Read(ctx context.Context, file, name string) (*Application, error) {
