@@ -43,7 +43,8 @@ func TestShopAnswersAsUnderCompose(t *testing.T) {
 		peer.run("docker", "compose", "up", "--build", "--wait", "--timeout=0")
 		peer.run("docker", "compose", "exec", "proxy", "nginx", "-s", "reload") // web may have another address now
 	})
-	peer.expect(strings.Join(want, "|"), `^one lab of the-env-file as 1000:0, home /\|1\|the mounted page\|made by root\|1\|two .*\|2\|the edited`)
+	peer.expect(strings.Join(want, "|"),
+		`^one lab of the-env-file as 1000:0, home /\|1\|the mounted page\|made by root\|1\|two .*\|2\|the edited`)
 
 	p := newShop(t)
 	p.run("roboconf", "init")

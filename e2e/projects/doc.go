@@ -1,2 +1,2 @@
-// Package projects tests init and up on projects that know nothing of Roboconf.
+// Package projects tests the path from init to a page, on projects that know nothing of Roboconf.
 package projects

@@ -41,7 +41,8 @@ func newProject(t testing.TB, name string) *project {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &project{t: t, dir: filepath.Join(top, name+strings.TrimPrefix(filepath.Base(top), "project")), port: listener.Addr().(*net.TCPAddr).Port}
+	dir := filepath.Join(top, name+strings.TrimPrefix(filepath.Base(top), "project"))
+	p := &project{t: t, dir: dir, port: listener.Addr().(*net.TCPAddr).Port}
 	p.must(listener.Close())
 	p.environ = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(top, "state"), "XDG_CONFIG_HOME="+filepath.Join(top, "config"),
 		"XDG_DATA_HOME="+filepath.Join(top, "data"), "LC_ALL=C", "COMPOSE_BAKE=false")

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
 )
@@ -56,7 +57,7 @@ func Discover(root string) ([]string, error) {
 }
 
 // ModelFolder is the folder in which a project with files of its own has its model.
-const ModelFolder = "roboconf"
+const ModelFolder = image.ModelFolder
 
 // ModelOf returns the ModelFolder of a project that has an application in it. Any other folder is returned as it is,
 // also one that has a descriptor itself.

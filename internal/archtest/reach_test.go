@@ -300,7 +300,8 @@ var mayReach = []importRule{
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
-		model/decl model/image model/load model/packages model/bind internal/javaprops runtime/target runtime/environment runtime/platform/price`},
+		model/decl model/image model/load model/packages model/bind internal/javaprops runtime/target runtime/environment
+		runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
 		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},
@@ -407,7 +408,7 @@ var mayReach = []importRule{
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
 		docs/reference
-		editor/watch internal/javaprops internal/mail internal/webhook
+		editor/watch internal/javaprops internal/mail internal/webhook runtime/plugin/program
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
 		runtime/deployment/updates github.com/coder/websocket runtime/target/cluster runtime/agentd/pid1

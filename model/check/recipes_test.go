@@ -98,7 +98,8 @@ func TestRecipes(t *testing.T) {
 			"graph/web/scripts/lib/x:1:1 X_SCRIPT_LINE_ENDS", "graph/web/scripts/start.sh:1:1 X_SCRIPT_LINE_ENDS",
 		}},
 		{"ports that the handler of containers cannot read", map[string]string{
-			"vm/target.properties": "id = a\nname = n\nhandler = docker\ndocker.ports = 8080:80, 81:8000-8010, 53:53/udp, ${env:PORT}:1, 80:x\n",
+			"vm/target.properties": "id = a\nname = n\nhandler = docker\n" +
+				"docker.ports = 8080:80, 81:8000-8010, 53:53/udp, ${env:PORT}:1, 80:x\n",
 		}, []string{
 			"graph/vm/target.properties:4:25 X_PUBLISHED_PORT (81:8000-8010)", "graph/vm/target.properties:4:65 X_PUBLISHED_PORT (80:x)",
 		}},

@@ -12,6 +12,9 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
+// ModelFolder is the folder in which a project with files of its own has its model. The paths of images start above it.
+const ModelFolder = "roboconf"
+
 // The keys that name the image. Those that end with a dot are followed by a name.
 const (
 	KeyImage        = "image"

@@ -18,12 +18,9 @@ import (
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-// ModelFolder is the name of the folder that has the model of a project.
-const ModelFolder = "roboconf"
-
 // ProjectOf returns the folder that the paths of images start at, for the absolute folder of a model.
 func ProjectOf(source string) string {
-	if filepath.Base(source) == ModelFolder {
+	if filepath.Base(source) == image.ModelFolder {
 		return filepath.Dir(source)
 	}
 	return source

@@ -1,6 +1,8 @@
 //go:build linux
 
-// Command server is the program of the project that runs on an empty image. Its page says how it was started.
+// Command server is the program of the project that runs on an empty image.
+//
+// Its page says how it was started.
 package main
 
 import (
