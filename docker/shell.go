@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -45,7 +46,7 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command 
 
 // Shell is Handler.Shell for any container.
 func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []string) (int, error) {
-	dir, err := e.shellDir(ctx, id)
+	dir, env, err := e.shellStart(ctx, id)
 	if err != nil {
 		return 0, err
 	}
@@ -53,7 +54,7 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 	tty := t.Size != nil
 	o := client.ExecCreateOptions{
 		AttachStdin: true, AttachStdout: true, AttachStderr: true, TTY: tty, WorkingDir: dir,
-		Env: []string{"TERM=xterm-256color"}, Cmd: append([]string{"sh", "-c", shellRun, "sh", note}, command...),
+		Env: append(env, "TERM=xterm-256color"), Cmd: append([]string{"sh", "-c", shellRun, "sh", note}, command...),
 	}
 	made, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
@@ -93,16 +94,18 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 	return got.ExitCode, err
 }
 
-// shellDir returns the folder in which a shell begins; "" for that of an image that runs as it is.
-func (e *Engine) shellDir(ctx context.Context, id string) (string, error) {
+// shellStart returns the folder in which a shell begins, and its further variables. In an image that runs as it is,
+// they are those of the program.
+func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []string, err error) {
 	got, err := e.api.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil || !slices.Contains(got.Container.Config.Env, pid1.Variable+"=1") {
-		return "/root", err
+		return "/root", nil, err
 	}
 	if _, err = e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: "/bin/sh"}); absent(err) {
-		return "", &target.Error{Op: "open a shell", Target: Name, Class: target.Invalid, Err: errors.New("its image has no /bin/sh")}
+		err = errors.New("its image has no /bin/sh")
+		return "", nil, &target.Error{Op: "open a shell", Target: Name, Class: target.Invalid, Err: err}
 	}
-	return "", err
+	return "", program.EnvOf(got.Container.Config.Env), err
 }
 
 // follow sends the size of the terminal to the engine at the start, because the engine ignores the initial size, and

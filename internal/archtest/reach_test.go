@@ -106,12 +106,12 @@ var mayReach = []importRule{
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
 		runtime/bus runtime/target docker/hostimage docker/aptconfig docker/dockerfile model/diag internal/i18n
-		internal/targetkeys`},
+		internal/targetkeys runtime/plugin/program`},
 	{"docker/aptconfig", leaf, ""},
 	{"docker/dockerfile", leaf, "github.com/moby/patternmatcher"},
 	{"docker/hostimage", leaf, ""},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
-		docker/... runtime/bus runtime/target/cluster`},
+		docker/... runtime/bus runtime/target/cluster runtime/plugin/program`},
 	{"docs/reference", leaf, ""},
 	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testenv"},
 	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `
@@ -278,7 +278,7 @@ var mayReach = []importRule{
 		"runtime/deployment/brokers/drivers", "it starts real brokers; the package brokers decides when",
 		managing + apiTypes + engine + `
 		runtime/deployment/brokers runtime/bus/... runtime/broker/... docker/... software.sslmate.com/...
-		golang.org/x/crypto github.com/rabbitmq/amqp091-go`,
+		golang.org/x/crypto github.com/rabbitmq/amqp091-go runtime/plugin/program`,
 	},
 	{"runtime/deployment/deploymenttest/...", "it runs deployments in memory, for tests", language + machines + fixtures},
 	{

@@ -49,6 +49,18 @@ func (p Program) Environ(machine []string, home string, instance func(name strin
 	return list
 }
 
+// EnvOf returns Program.Env for the variables of a machine; nil unless it has exactly one program. Values that refer to
+// the instance are left out, because only the agent knows them.
+func EnvOf(machine []string) []string {
+	programs := slices.DeleteFunc(slices.Clone(machine), func(v string) bool { return !strings.HasPrefix(v, VariablePrefix) })
+	if len(programs) != 1 {
+		return nil
+	}
+	_, value, _ := strings.Cut(programs[0], "=")
+	p, _ := Decode(value) // the agent reports a damaged one
+	return slices.DeleteFunc(p.Env, reference.MatchString)
+}
+
 // LookPath finds a program as a container runtime does: in the PATH of env, unless its name has a slash. dir is the
 // working folder.
 func LookPath(name, dir string, env []string) (string, error) {

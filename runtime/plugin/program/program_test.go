@@ -36,6 +36,20 @@ func TestLookUp(t *testing.T) {
 	}
 }
 
+func TestEnvOf(t *testing.T) {
+	value, err := Encode(Program{Env: []string{"MODE=a=b", "URL={{Db_0_ip}}"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	machine := []string{"MODE=image", Variable("Web") + "=" + value}
+	if got := EnvOf(machine); !slices.Equal(got, []string{"MODE=a=b"}) {
+		t.Errorf("with one program: %q", got)
+	}
+	if got := EnvOf(append(machine, Variable("Job")+"="+value)); got != nil {
+		t.Errorf("with two programs: %q", got)
+	}
+}
+
 func TestEnviron(t *testing.T) {
 	p := Program{Env: []string{"URL=sql://{{Db_0_ip}}/{{ .Name }}{{other}}", "MODE=recipe", "GONE=1"}, Unset: []string{"GONE"}}
 	machine := []string{"HOME=/root", "MODE=machine", "HOSTNAME=web", "ROBOCONF_PEERS=db", "AGENT_PARAMETERS=file:x"}
