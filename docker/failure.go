@@ -23,7 +23,8 @@ func conflicts(err error) bool {
 }
 
 // portAdvice is the advice for a port that is in use.
-const portAdvice = "stop the program that uses it, or publish another port with machine.ports; 0:80 chooses a free one"
+const portAdvice = "stop the program that uses it, or publish another port with machine.ports, for an image with ports in its " +
+	"recipe.properties; 0 before the colon chooses a free one"
 
 const noNetwork = "the engine has no free address range for a network: remove unused networks (docker network prune)"
 
