@@ -92,9 +92,9 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 			return 0, r.portError(o)
 		}
 	case p.Health != nil && r.failed >= max(1, p.Health.Retries):
-		return agent.ServiceUnready, fmt.Errorf("its health check fails: %w", r.last)
+		return agent.ServiceUnready, r.healthError()
 	case p.Health != nil && r.last != nil:
-		return 0, fmt.Errorf("its health check fails: %w", r.last)
+		return 0, r.healthError()
 	case p.Health != nil:
 		return 0, errors.New("its first health check is not due")
 	case len(p.Ports) > 0 && !o.reachable:
@@ -108,6 +108,15 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 	}
 	r.wasReady = true
 	return agent.ServiceReady, nil
+}
+
+// healthError names the command of the check, since its last line of output may not tell much.
+func (r *readiness) healthError() error {
+	args := r.program.Health.Args
+	if len(args) == 3 && args[1] == "-c" {
+		args = args[2:]
+	}
+	return fmt.Errorf("its health check fails: %w; the check is: %s", r.last, strings.Join(args, " "))
 }
 
 func (r *readiness) portError(o observation) error {

@@ -43,7 +43,7 @@ func firstState(p program.Program, b behaviour) string {
 func TestReadinessOfAnImage(t *testing.T) {
 	const s = time.Second
 	ports := []uint16{5432}
-	health := &program.Health{Interval: 10 * s, Retries: 3, StartInterval: s}
+	health := &program.Health{Args: []string{"sh", "-c", "ping"}, Interval: 10 * s, Retries: 3, StartInterval: s}
 	patient := &program.Health{Interval: 30 * s, Retries: 1, StartPeriod: 10 * s, StartInterval: s}
 	for name, c := range map[string]struct {
 		program   program.Program
@@ -61,7 +61,9 @@ func TestReadinessOfAnImage(t *testing.T) {
 		"healthy, a closed port":    {program.Program{Ports: ports, Health: health}, behaviour{listens: never}, "ready after 25s"},
 		"a start period":            {program.Program{Health: patient}, behaviour{listens: never, healthy: 4 * s}, "ready after 4s"},
 		"unhealthy": {
-			program.Program{Ports: ports, Health: health}, behaviour{healthy: never}, "after 30s: its health check fails: exit 1",
+			program.Program{Ports: ports, Health: health},
+			behaviour{healthy: never},
+			"after 30s: its health check fails: exit 1; the check is: ping",
 		},
 		"no port": {
 			program.Program{Ports: ports},
