@@ -94,6 +94,10 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 		if !filepath.IsAbs(file) {
 			file = filepath.Join(dir, file)
 		}
+		// The client of Docker tries this name too (docker/cli, cli/command/image/build/context.go).
+		if lower := filepath.Join(dir, "dockerfile"); file == filepath.Join(dir, "Dockerfile") && !isFile(file) && isFile(lower) {
+			file = lower
+		}
 		var err error
 		if text, err = readText(file); err != nil && !isFile(file) {
 			return nil, file

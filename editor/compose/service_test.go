@@ -267,6 +267,16 @@ secrets: {key: {external: true}}
 	}
 }
 
+func TestADockerfileInLowerCaseIsFound(t *testing.T) {
+	app, err := project(t, map[string]string{"dockerfile": "FROM x\n", "compose.yaml": "services: {web: {build: .}}\n"}, Source{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if strings.Contains(report(app), "is missing") {
+		t.Error(report(app))
+	}
+}
+
 func TestWhatComposeRefusesIsRefused(t *testing.T) {
 	for service, want := range map[string]string{
 		"healthcheck:\n      start_interval: 1s": "" +
