@@ -103,11 +103,29 @@ func (o initOptions) write(ctx context.Context, s streams, root string) error {
 
 // lacksModel returns the file from which a project can get a model; "" if it has a model, or no such file.
 func lacksModel(dir string) string {
-	described := func(dir string) bool { return isRegular(filepath.Join(dir, "descriptor", "application.properties")) }
-	if described(workspace.ModelOf(dir)) || described(filepath.Join(dir, "src/main/model")) || hasGraphFile(dir) {
+	if hasModel(dir) {
 		return ""
 	}
 	return compose.Find(dir)
+}
+
+func hasModel(dir string) bool {
+	described := func(dir string) bool { return isRegular(filepath.Join(dir, "descriptor", "application.properties")) }
+	return described(workspace.ModelOf(dir)) || described(filepath.Join(dir, "src/main/model")) || hasGraphFile(dir)
+}
+
+// projectsBelow returns the names of the folders with a Compose file or a Dockerfile, in a folder that has no model.
+func projectsBelow(dir string) (names []string) {
+	if hasModel(dir) {
+		return nil
+	}
+	entries, _ := os.ReadDir(dir) // the command reports a folder that cannot be read
+	for _, e := range entries {
+		if e.IsDir() && compose.Find(filepath.Join(dir, e.Name())) != "" {
+			names = append(names, shellword.File(e.Name()))
+		}
+	}
+	return names
 }
 
 // offerInit returns the folder of the application. For a project without a model, it asks whether to create one; it
@@ -115,6 +133,9 @@ func lacksModel(dir string) string {
 func offerInit(ctx context.Context, s streams, dir string) (string, error) {
 	file := lacksModel(dir)
 	if file == "" {
+		if below := projectsBelow(dir); below != nil {
+			fmt.Fprintf(s.err, "this folder has no model, but projects are below it; go to one of: %s\n", strings.Join(below, ", "))
+		}
 		return dir, nil
 	}
 	missing := fmt.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
