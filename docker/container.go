@@ -84,7 +84,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 // prepare gets what the container of a machine needs, and returns its image.
 func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *settings) (tag string, err error) {
 	if with.agent != "" {
-		if with.agent, err = program(with.agent); err != nil {
+		if with.agent, err = agentPath(with.agent); err != nil {
 			return "", err
 		}
 	}

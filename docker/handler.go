@@ -216,13 +216,13 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 		_, err = e.api.NetworkInspect(ctx, s.network, client.NetworkInspectOptions{})
 	}
 	if err == nil && s.agent != "" {
-		_, err = program(s.agent)
+		_, err = agentPath(s.agent)
 	}
 	return failure(op, target.Spec{}, err)
 }
 
-// program returns the absolute path of the agent's program.
-func program(name string) (string, error) {
+// agentPath returns the absolute path of the agent's program.
+func agentPath(name string) (string, error) {
 	path, err := exec.LookPath(name)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", errNoAgent, err)

@@ -57,7 +57,7 @@ func (e *Engine) RunSidecar(ctx context.Context, o SidecarOptions) (*Sidecar, er
 }
 
 func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) (*Sidecar, error) {
-	file, err := program(o.Program[0])
+	file, err := agentPath(o.Program[0])
 	if err != nil {
 		return nil, err
 	}
