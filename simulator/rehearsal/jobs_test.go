@@ -225,6 +225,21 @@ func TestStandInHasNoDataToLose(t *testing.T) {
 	}
 }
 
+func TestReplacedImageHasNoDataToLose(t *testing.T) {
+	for want, policy := range []model.Policy{{Run: model.RunImage, Image: true}, {}} {
+		app := shop("1", database("/db", "Release,Web")...)
+		app.Graph = app.Graph.WithPolicies(map[string]model.Policy{"Release": {Job: true}, "Web": policy})
+		w := startedShop(t, app)
+		p := plan.Make(plan.Want{App: app, Start: true, Replace: map[string]plan.Replacement{"/web": {Reason: "it changed"}}},
+			plan.Have{Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()})
+		fresh := func() World { return startedShop(t, app) }
+		r := Rehearse(Scene{Fresh: fresh, Plan: p, Old: app, New: app, Enough: func() bool { return true }})
+		if len(p.Machines) != 1 || len(r.Losses) != want {
+			t.Errorf("the losses are %v, of\n%s", r.Losses, p)
+		}
+	}
+}
+
 func TestAPlanKeepsAJobOfACommandUntilItEnds(t *testing.T) {
 	const task = "/work/task"
 	app := shop("1", database("/db", "Release,Web")...)
