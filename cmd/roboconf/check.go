@@ -230,7 +230,7 @@ func isFolder(dir string) error {
 	if !info.IsDir() {
 		advice := "use the folder that contains descriptor/ and graph/"
 		if ext := filepath.Ext(dir); ext == ".yaml" || ext == ".yml" {
-			advice = "if it is a Compose file, convert it: roboconf new NAME --from-compose " + shellword.File(dir)
+			advice = "if it is a Compose file, create the model of its project: roboconf init --from " + shellword.File(dir)
 		}
 		return fmt.Errorf("open %s: it is a file; %s", dir, advice)
 	}
