@@ -16,6 +16,9 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
+// notReleased is the last line after the manager went back by itself.
+const notReleased = "the new files were not released"
+
 // follow prints the progress of the rollout of a release until it is done, and with started until everything is
 // started. It returns api.ErrStuck if that does not happen, also after a way back. The next manager can be asked again.
 func (u *upRun) follow(ctx context.Context, release int, started bool) error {
@@ -84,12 +87,17 @@ func (u *upRun) report(ctx context.Context, release int) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
+		var returned bool
 		var err error
 		if release != 0 {
-			_, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
+			returned, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
 		}
-		if err == nil {
+		u.returned = returned
+		if err == nil || returned && errors.Is(err, api.ErrStuck) {
 			_ = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
+		}
+		if returned {
+			u.out.say(notReleased)
 		}
 	})
 	return func() { cancel(); work.Wait() }

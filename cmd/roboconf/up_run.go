@@ -247,7 +247,7 @@ func (u *upRun) work(ctx context.Context) error {
 	err := u.follow(ctx, u.begun, u.until != "")
 	switch {
 	case u.returned && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
-		defer u.out.say("the new files were not released")
+		defer u.out.say(notReleased)
 		return cmp.Or(u.reportStarted(ctx), errProblems)
 	case errors.Is(err, api.ErrStuck) && u.until != "":
 		return cmp.Or(u.failedStop(ctx), u.reportStuck(ctx))
@@ -397,5 +397,8 @@ func (u *upRun) end(ctx context.Context, why error) error {
 	}
 	u.out.say(u.name + " is undeployed and its machines are removed")
 	sayVolumes(u.out.s, u.out.of, removal)
+	if u.returned && !u.watch {
+		return errProblems
+	}
 	return nil
 }
