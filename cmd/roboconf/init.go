@@ -134,7 +134,7 @@ func offerInit(ctx context.Context, s streams, dir string) (string, error) {
 	file := lacksModel(dir)
 	if file == "" {
 		if below := projectsBelow(dir); below != nil {
-			fmt.Fprintf(s.err, "this folder has no model, but projects are below it; go to one of: %s\n", strings.Join(below, ", "))
+			return "", fmt.Errorf("this folder has no model, but projects are below it; go to one of: %s", strings.Join(below, ", "))
 		}
 		return dir, nil
 	}
