@@ -58,6 +58,7 @@ func TestShopAnswersAsUnderCompose(t *testing.T) {
 		p.up()
 		others = append(others, p.container("proxy")+p.container("db"))
 	})
+	p.expect(p.run("roboconf", "shell", "/web", "--", "env"), "OWNER=the-env-file")
 	if !slices.Equal(got, want) || others[0] != others[1] {
 		t.Errorf("the answers are\n%q\nnot\n%q\nthe containers of proxy and database: %q", got, want, others)
 	}

@@ -5,6 +5,7 @@ package projects
 import (
 	"bufio"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -107,7 +108,7 @@ func TestFailuresLeaveWhatRan(t *testing.T) {
 	fails("127.0.0.1:1/missing", "Dockerfile:1")
 
 	p.write("Dockerfile", strings.Replace(dockerfile, "RUN ", "RUN sleep 600 && ", 1))
-	p.interruptAt("sleep 600")
+	p.expect(p.interruptAt("sleep 600"), "interrupted")
 	if p.container("web") != id {
 		t.Error("the container is another one")
 	}
@@ -115,26 +116,42 @@ func TestFailuresLeaveWhatRan(t *testing.T) {
 	p.write("Dockerfile", dockerfile)
 	p.write("version", "broken\n")
 	fails("exit 1", "this version cannot start")
+	p.expect(p.interruptAt("the new files were not released"), "2 of 2 started\n.*http://")
 }
 
-// interruptAt runs up, and presses Ctrl-C when it has printed a text.
-func (p *project) interruptAt(text string) {
+func TestAddressIsShownAfterABusyPort(t *testing.T) {
+	t.Parallel()
+	p := upScratch(t)
+	p.run("roboconf", "down")
+	busy, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", p.port))
+	p.must(err)
+	out, code := p.try("roboconf", "up", "--until", "started")
+	p.must(busy.Close())
+	if p.expect(out, "is in use", "recipe.properties"); code == 0 {
+		t.Errorf("up succeeds:\n%s", out)
+	}
+	p.expect(p.up(), fmt.Sprintf("http://127.0.0.1:%d", p.port))
+}
+
+// interruptAt runs up, and presses Ctrl-C when it has printed a text. It must fail.
+func (p *project) interruptAt(text string) (out string) {
 	p.t.Helper()
 	cmd := p.command("roboconf", "up")
 	pipe, err := cmd.StdoutPipe()
 	p.must(err)
 	cmd.Stderr, cmd.SysProcAttr = cmd.Stdout, &syscall.SysProcAttr{Setpgid: true}
 	p.must(cmd.Start())
-	out, pressed := "", false
+	pressed := false
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		if out += lines.Text() + "\n"; strings.Contains(out, text) && !pressed {
 			p.must(syscall.Kill(-cmd.Process.Pid, syscall.SIGINT))
 			pressed = true
 		}
 	}
-	if p.expect(out, "interrupted"); cmd.Wait() == nil {
+	if cmd.Wait() == nil {
 		p.t.Errorf("up succeeds:\n%s", out)
 	}
+	return out
 }
 
 // A machine of recipes is replaced too. Its target is that of the component that its own extends.

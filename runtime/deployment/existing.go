@@ -56,7 +56,7 @@ func Published(ctx context.Context, f Record) (map[string]string, error) {
 	all, err := f.existing(ctx, here)
 	ports := map[string]string{}
 	for _, m := range all {
-		if m.Key.App == f.Name {
+		if m.Key.App == f.Name && m.Published != "" { // a container that could not start may have the same path
 			ports[m.Key.Scope] = m.Published
 		}
 	}
