@@ -77,7 +77,7 @@ func parse(properties map[string]string) (settings, *target.Reader) {
 	r := cloud.Read(cloud.Describe(Name, 0), properties)
 	s := settings{
 		endpoint: r.Text(keyEndpoint), id: r.Text(keyID), engines: r.Family(keyNode),
-		namesImage:  r.Text(cluster.ImageKey)+properties[cluster.ProgramImageKey] != "",
+		namesImage:  r.Text(cluster.ImageKey) != "" || cluster.RunsImage(properties),
 		publishes:   r.OneOf(keyPublish, publishNone, publishHost) == publishHost,
 		driver:      mount.Driver{Name: r.Text(keyDriver), Options: r.Family(keyOption)},
 		constraints: r.List(keyConstraint),

@@ -103,3 +103,6 @@ var hostName = regexp.MustCompile(`^\w[\w.-]{0,62}$`)
 
 // IsHostName reports whether a name can be looked up, and be that of a host. That of an instance may have blanks.
 func IsHostName(name string) bool { return hostName.MatchString(name) }
+
+// RunsImage reports whether the platform has given a machine an image to run as it is. No target has that key.
+func RunsImage(properties map[string]string) bool { return properties[ProgramImageKey] != "" }
