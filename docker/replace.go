@@ -189,8 +189,8 @@ func (h *Handler) RemoveKept(ctx context.Context, e *Engine) {
 
 // HasOtherImage reports whether the name of the image of a machine stands for another one by now.
 func (h *Handler) HasOtherImage(ctx context.Context, s target.Spec) (bool, error) {
-	with, _ := h.read(s.Properties) // Check reports errors
-	if with.runsImage() || s.Properties[keyImage] == "" || with.image.ofHost() {
+	with, r := h.read(s.Properties) // Check reports errors
+	if with.runsImage() || r.Text(keyImage) == "" || with.image.ofHost() {
 		return false, nil
 	}
 	e, err := h.engine(ctx, with.endpoint)
