@@ -30,6 +30,9 @@ type Harness struct {
 	Now     time.Time
 	// Next chooses which of n queues delivers next; the first when nil.
 	Next func(n int) int
+	// Slow is the key of an agent whose connection is slow: each of its messages reaches the broker only when all
+	// queues are empty.
+	Slow string
 	// Recipe returns the result of a recipe; success when nil.
 	Recipe func(r agent.Run) agent.Ended
 	// Ready reports whether a service is ready as soon as it is started; nil means that all are. The test can Inject a
@@ -75,6 +78,7 @@ type Harness struct {
 	// machines contains the generation of each existing machine, by application and path.
 	machines  map[string]int
 	published []fsm.Publish // Sent, with the targets
+	delayed   []fsm.Publish // what Slow has sent, and the broker has yet to get
 }
 
 type event struct {
@@ -157,6 +161,11 @@ func (b *Harness) Settle() {
 // Move delivers one message; it returns false when there is none.
 func (b *Harness) Move() bool {
 	keys := slices.Sorted(maps.Keys(b.links))
+	if len(keys) == 0 && len(b.delayed) > 0 {
+		b.route(b.Slow, b.delayed[0])
+		b.delayed = b.delayed[1:]
+		return true
+	}
 	if len(keys) == 0 {
 		return false
 	}
@@ -304,7 +313,11 @@ func (b *Harness) apply(from string, effects []fsm.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fsm.Publish:
-			b.route(from, e)
+			if from == b.Slow {
+				b.delayed = append(b.delayed, e)
+			} else {
+				b.route(from, e)
+			}
 		case fsm.Bind:
 			if b.binds[e.To] == nil {
 				b.binds[e.To] = map[string]bool{}

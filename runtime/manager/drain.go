@@ -52,8 +52,8 @@ type waiter struct {
 	host int32
 }
 
-// importer is an instance that may import from another one.
-type importer struct {
+// appNode identifies an instance of any application.
+type appNode struct {
 	app  *app
 	node int32
 }
@@ -61,7 +61,7 @@ type importer struct {
 // importers returns the started instances outside of a subtree that declare an import of what the started instances in
 // it export. It does not use the actual imports, because the journal does not contain them. Instances on unreachable
 // machines are left out.
-func (m *Manager) importers(a *app, top int32) (list []importer) {
+func (m *Manager) importers(a *app, top int32) (list []appNode) {
 	var offers []offer
 	outside := false
 	for _, i := range a.below(top) {
@@ -113,7 +113,7 @@ func (a *app) mayExport(i int32) bool {
 }
 
 // appendImporters appends the started instances with a matching import, except those at a path or below it.
-func (a *app) appendImporters(list []importer, matches func(string, model.Import) bool, except string) []importer {
+func (a *app) appendImporters(list []appNode, matches func(string, model.Import) bool, except string) []appNode {
 	var components []string
 	graphs := []*model.Graph{a.graph}
 	if former := a.rollout.former.graph; former != nil && former != a.graph { // old instances keep their imports
@@ -134,7 +134,7 @@ func (a *app) appendImporters(list []importer, matches func(string, model.Import
 		n := &a.nodes[i]
 		if n.used && n.state == lifecycle.DeployedStarted && slices.Contains(components, n.decl.Component) &&
 			a.reachable(n.host) && (except == "" || !within(n.path, except)) {
-			list = append(list, importer{a, int32(i)})
+			list = append(list, appNode{a, int32(i)})
 		}
 	}
 	return list
@@ -150,8 +150,8 @@ func within(path, above string) bool {
 	return strings.HasPrefix(path, above) && (len(path) == len(above) || path[len(above)] == '/')
 }
 
-// askImporters sends a dry run to the agent of each importer. It returns a check for each importer.
-func (m *Manager) askImporters(list []importer, by waiter) (checks []check) {
+// askAgents sends a dry run to the agent of each instance. It returns a check for each instance.
+func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
 	sent := map[waiter]string{}
 	for _, imp := range list {
 		n := &imp.app.nodes[imp.node]
@@ -228,7 +228,7 @@ func (m *Manager) retire(a *app, k int32) {
 	}
 	d := &drain{path: a.nodes[h.node].path, phase: updating, until: m.now.Add(a.drainLimit(h.node))}
 	if h.pace == drained {
-		d.checks = m.askImporters(m.importers(a, h.node), waiter{a.name, k})
+		d.checks = m.askAgents(m.importers(a, h.node), waiter{a.name, k})
 	}
 	if len(d.checks) == 0 {
 		d = m.stopSoftware(a, k, false)
@@ -316,7 +316,7 @@ func (m *Manager) continueDrain(a *app, k int32) {
 		return
 	}
 	if i, ok := a.paths[d.path]; ok && d.phase == withdrawing {
-		if checks := m.askImporters(m.importers(a, i), waiter{a.name, k}); checks != nil {
+		if checks := m.askAgents(m.importers(a, i), waiter{a.name, k}); checks != nil {
 			m.setDrain(a, k, &drain{path: d.path, phase: updating, checks: checks, until: d.until})
 			return
 		}

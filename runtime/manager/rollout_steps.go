@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
 )
 
 // openStep is a step of a rollout that has begun and has not had its effect. Its slices are never changed in place.
@@ -19,8 +20,8 @@ type openStep struct {
 	// serving are the instances that must be started again, mended those that must at least not fail any more.
 	serving, mended []string
 	importers       []string  // started before the step; they must have come to rest
-	checks          []check   // the importers are asked whether they have the instances back
-	confirming      bool      // the checks were sent
+	checks          []check   // ask whether the exports were sent, then whether the importers have them
+	confirming      bool      // the importers were asked
 	earlier         time.Time // of the failure that the instance at path had before
 	failure         string    // of the first request that failed
 	tries           int       // how often it was repeated because an agent ended
@@ -285,12 +286,20 @@ func (m *Manager) progressOf(a *app, o *openStep) progress {
 	}
 	if !o.confirming {
 		if now := m.progressOfStart(a, o); now != (progress{}) {
+			o.checks = nil
 			return now
 		}
-		o.confirming, m.dirty = true, true
+		var importers []appNode
 		if _, reloads := a.rollout.steps[o.number-1].Op.(Reload); !reloads {
-			o.checks = m.askImporters(m.importers(a, top), waiter{})
+			importers = m.importers(a, top)
 		}
+		if importers != nil && o.checks == nil {
+			o.checks = m.askAgents(m.unconfirmedExporters(a, top), waiter{})
+		}
+		if open := m.unansweredOf(o.checks); open != nil {
+			return m.waitsFor(a, cmp.Or(a.paths[open[0]], top), "publishes its exports")
+		}
+		o.confirming, o.checks, m.dirty = true, m.askAgents(importers, waiter{}), true
 	}
 	if open := m.unansweredOf(o.checks); open != nil {
 		return progress{waits: open[0] + " takes " + o.path + " back", patience: model.DefaultDrain}
@@ -310,6 +319,25 @@ func (m *Manager) progressOf(a *app, o *openStep) progress {
 		return progress{failure: problem}
 	}
 	return progress{}
+}
+
+// unconfirmedExporters returns the started instances of a subtree whose exports may not have reached the broker yet, so
+// that a check of their importers could overtake them. An agent reports a start before it publishes, but sends a result
+// only afterwards.
+func (m *Manager) unconfirmedExporters(a *app, top int32) (list []appNode) {
+	answered := ""
+	if m.cause != nil && m.cause.From.App == a.name {
+		if _, is := m.cause.Body.(*message.RequestResult); is {
+			answered = m.cause.From.Scope
+		}
+	}
+	for _, i := range a.below(top) {
+		n := &a.nodes[i]
+		if !n.machine && n.state == lifecycle.DeployedStarted && a.reachable(n.host) && a.nodes[a.hostOf(i).node].path != answered {
+			list = append(list, appNode{a, i})
+		}
+	}
+	return list
 }
 
 // aboutToStart reports whether an instance waits only for exports that started instances have published.

@@ -82,14 +82,14 @@ func (m *Manager) progressOfWeigh(a *app, o *openStep, op Weigh) progress {
 		if a.weightsOnTheirWay() {
 			return progress{waits: op.Subject.String() + " gets its weight", patience: model.DefaultDrain}
 		}
-		var importers []importer
+		var importers []appNode
 		seen := map[string]bool{}
 		for _, i := range a.selected(op.Subject) {
 			if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && !seen[n.decl.Component] {
 				seen[n.decl.Component], importers = true, append(importers, m.importers(a, i)...)
 			}
 		}
-		o.confirming, o.checks = true, m.askImporters(importers, waiter{})
+		o.confirming, o.checks = true, m.askAgents(importers, waiter{})
 	}
 	if open := m.unansweredOf(o.checks); open != nil {
 		return progress{waits: open[0] + " applies the weights of " + op.Subject.Type, patience: model.DefaultDrain}

@@ -157,6 +157,24 @@ func TestRolloutWaitsForUpdates(t *testing.T) {
 	}
 }
 
+// R32: a worker with a new import starts by itself, after the result of its request. Its report then says nothing
+// about its exports, which follow on a slow connection.
+func TestRolloutWaitsForSlowExports(t *testing.T) {
+	withDB := func(code, imports string) plan.Want {
+		w := release(code, 80, 2)
+		w.App.Graph = fsmtest.Graph("VM target", "Balancer < VM imports Worker.*", "DB < VM exports ip", "Worker < VM exports ip port=80"+imports)
+		w.App.Instances = append(w.App.Instances, fsmtest.Tree("/data VM", "/data/db DB")...)
+		return w
+	}
+	for _, slow := range []string{"/web1", "/web2", "/front", "/data"} {
+		s, next := newSite(t, withDB("a", "")), withDB("b", " imports DB.ip")
+		s.Slow = fsmtest.Key(fsmtest.App, slow)
+		s.push(next)
+		s.expect(manager.RolloutDone, "bb")
+		s.expectUpToDate(next)
+	}
+}
+
 // With timeout.drain = 0, the same rollout stops a worker that the balancer still uses.
 func TestRolloutWithoutDrainingLosesRequests(t *testing.T) {
 	undrained := func(code string) plan.Want {
