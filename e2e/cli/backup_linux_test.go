@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
@@ -18,6 +19,7 @@ import (
 // The manager moves twice: from a host that dies to this one, then to another one while it is still alive.
 func TestRestoredManagerTakesOver(t *testing.T) {
 	parallel(t, busy)
+	testenv.NoRetry(t)
 	p := newStaging(t, 2)
 	on, files := deployment.In(p.dir, "staging"), t.TempDir()
 	first, second, phrase := filepath.Join(files, "1"), filepath.Join(files, "2"), filepath.Join(files, "phrase")

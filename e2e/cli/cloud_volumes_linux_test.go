@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e/ec2test"
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -64,6 +65,7 @@ func TestVolumesInACloud(t *testing.T) {
 // software, because their agents are processes of this host, which must mount nothing.
 func TestVolumesOfTheModelInACloud(t *testing.T) {
 	parallel(t, busy)
+	testenv.NoRetry(t)
 	a := newAmazon(t)
 	account := ec2test.Account{Address: a.service, Name: "AKIASHOP"}
 	clitest.Write(t, filepath.Join(a.machines, "boot"), "")

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/e2e/ec2test"
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
@@ -20,6 +21,7 @@ import (
 // however that ends.
 func TestPromotionWithAVolume(t *testing.T) {
 	parallel(t, busy)
+	testenv.NoRetry(t)
 	packages, err := hosttest.SamplePackages("lamp") // that image is ready
 	if err != nil {
 		t.Fatal(err)

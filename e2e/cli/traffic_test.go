@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 )
 
@@ -76,6 +77,7 @@ type traffic struct {
 
 // startTraffic starts the clients of each address.
 func startTraffic(t *testing.T, urls ...string) *traffic {
+	testenv.NoRetry(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup
 	tr := &traffic{stop: func() { cancel(); all.Wait() }}

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
@@ -74,6 +75,7 @@ func (o outage) explains(f failure) bool {
 
 // visit starts a visitor whose requests fail after a timeout.
 func (s *story) visit(t *testing.T, timeout time.Duration) *visitor {
+	testenv.NoRetry(t)
 	url := s.url(t, "/front")
 	v := &visitor{events: s.events, served: map[string]int{}}
 	visiting, cancel := context.WithCancel(t.Context())

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/testenv"
 )
 
 func newShop(t testing.TB) *project {
@@ -37,6 +38,7 @@ func visitShop(p *project, up func()) (answers []string) {
 
 func TestShopAnswersAsUnderCompose(t *testing.T) {
 	t.Parallel()
+	testenv.NoRetry(t)
 	peer := newShop(t)
 	t.Cleanup(func() { peer.run("docker", "compose", "down", "--volumes", "--timeout=0") })
 	want := visitShop(peer, func() {

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 )
 
@@ -92,6 +93,7 @@ func residentKiB(p *project, pids []int) (sum int) {
 
 func TestFailuresLeaveWhatRan(t *testing.T) {
 	t.Parallel()
+	testenv.NoRetry(t)
 	p := upScratch(t)
 	dockerfile, id := p.read("Dockerfile"), p.container("web")
 	fails := func(patterns ...string) {
@@ -157,6 +159,7 @@ func (p *project) interruptAt(text string) (out string) {
 // A machine of recipes is replaced too. Its target is that of the component that its own extends.
 func TestReplacedMachineKeepsItsData(t *testing.T) {
 	t.Parallel()
+	testenv.NoRetry(t)
 	p := newProject(t, "recipes")
 	const target = "graph/VM/target.properties"
 	tag := filepath.Base(p.dir)

@@ -49,6 +49,13 @@ func Missing(t testing.TB, need string, reason error) {
 	t.Skipf("needs %s: %v", need, reason)
 }
 
+// NoRetryKey is the attribute that NoRetry sets.
+const NoRetryKey = "no-retry"
+
+// NoRetry ends the set-up of a test that counts requests or checks data: if the test or a subtest fails after this
+// call, testrun gives it no second try.
+func NoRetry(t testing.TB) { t.Attr(NoRetryKey, "true") }
+
 // Corpus returns the folder of the corpus of models with their expected findings. It is beside the repository.
 func Corpus(t testing.TB) string {
 	t.Helper()

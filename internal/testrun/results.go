@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/testenv"
 )
 
 // action is the kind of an event of go test -json (go doc cmd/test2json, go help buildjson).
@@ -35,6 +37,7 @@ type result struct {
 	outcome   action        // empty while it runs
 	seconds   float64       // without queued
 	queued    time.Duration // how long it waited for a slot, by its attribute of that name
+	noRetry   bool          // see testenv.NoRetry
 	output    []byte
 }
 
@@ -79,8 +82,11 @@ func (rs *results) add(e event) *result {
 			r.output = append(r.output, e.Output...)
 		}
 	case attribute:
-		if e.Key == "queued" {
+		switch e.Key {
+		case "queued":
 			r.queued, _ = time.ParseDuration(e.Value) // 0 if it is no duration
+		case testenv.NoRetryKey:
+			r.noRetry = true
 		}
 	case passed, failed, skipped:
 		r.outcome, r.seconds = e.Action, max(0, e.Elapsed-r.queued.Seconds())
@@ -108,6 +114,13 @@ func (rs *results) failures() []*result {
 	all := rs.tests(failed)
 	return slices.DeleteFunc(slices.Clone(all), func(r *result) bool {
 		return slices.ContainsFunc(all, func(sub *result) bool { return sub.pkg == r.pkg && strings.HasPrefix(sub.test, r.test+"/") })
+	})
+}
+
+// final reports whether a test, or a test above or below it, has called testenv.NoRetry.
+func (rs *results) final(f *result) bool {
+	return slices.ContainsFunc(rs.list, func(r *result) bool {
+		return r.noRetry && r.pkg == f.pkg && (strings.HasPrefix(f.test+"/", r.test+"/") || strings.HasPrefix(r.test, f.test+"/"))
 	})
 }
 

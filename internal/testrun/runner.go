@@ -36,7 +36,8 @@ func (r *runner) run(packages []string) bool {
 	rs, err := r.once(packages)
 	failures, broken, skips := rs.failures(), rs.broken(), rs.tests(skipped)
 	ok, good := err == nil, rs.countPassed()
-	if len(broken) == 0 && len(rs.tests("")) == 0 && len(failures) > 0 && len(failures) <= r.retry {
+	if len(broken) == 0 && len(rs.tests("")) == 0 && len(failures) > 0 && len(failures) <= r.retry &&
+		!slices.ContainsFunc(failures, rs.final) {
 		still := r.again(failures)
 		ok, good, failures = len(still) == 0, good+len(failures)-len(still), still
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/testenv"
 )
 
 // ran returns the events of a test that says something and ends.
@@ -113,6 +115,16 @@ func TestOnlyTheFailedSubtestRunsAgain(t *testing.T) {
 	ok, output, selected := play(t, runner{retry: 1}, first, whole(ran("TestA/a+b", passed, ""), ran("TestA", passed, "")))
 	if want := []string{`-run=^TestA$/^a\+b$`}; !ok || !slices.Equal(selected, want) {
 		t.Errorf("passed: %v, ran %q, want %q\n%s", ok, selected, want, output)
+	}
+}
+
+func TestLostRequestsGetNoSecondTry(t *testing.T) {
+	for _, marked := range []string{"TestA", "TestA/up", "TestA/up/first"} {
+		events := slices.Concat(ran("TestA/up/first", passed, ""), ran("TestA/up", failed, "3 requests failed"), ran("TestA", failed, ""))
+		events = append(events, event{Action: attribute, Test: marked, Key: testenv.NoRetryKey, Value: "true"})
+		if ok, output, _ := play(t, runner{retry: 2}, whole(events)); ok {
+			t.Errorf("it passes with the attribute on %s:\n%s", marked, output)
+		}
 	}
 }
 

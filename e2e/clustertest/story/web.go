@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
@@ -78,6 +79,7 @@ func (s *story) serves(t *testing.T, text string, machines ...string) {
 
 // load reads the page with several clients until stop is called. No request may fail.
 func (s *story) load(t *testing.T) (stop func()) {
+	testenv.NoRetry(t)
 	const clients, pause = 4, 20 * time.Millisecond
 	ctx, cancel := context.WithCancel(t.Context())
 	var all sync.WaitGroup

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -47,6 +48,7 @@ func (s *story) addWriter(t *testing.T) {
 // writers may alternate. It returns the number of writers so far.
 func (s *story) checkWriter(t *testing.T) int {
 	t.Helper()
+	testenv.NoRetry(t)
 	var text string
 	s.Await(t, "the writer to write", func(api.Status) bool {
 		said, err := s.Try("shell", "/store", "--", "sh", "-c", "test -e /tmp/has-written && cat /data/log")
