@@ -19,7 +19,7 @@ const (
 	// DockerMountPrefix is followed by a folder of the machine. The value is an item of the key volumes: a named volume that
 	// machines share, or an absolute path of the host.
 	DockerMountPrefix = "docker.mount."
-	// DockerReads are the files outside of the project that the build or the program got, one on each line.
+	// DockerReads has a line for each file outside of the project that the build or the program got, and for the host network.
 	DockerReads       = "docker.reads"
 	DockerHostname    = "docker.hostname"
 	DockerAliases     = "docker.aliases"

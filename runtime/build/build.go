@@ -38,7 +38,7 @@ type Request struct {
 	Shell func(name string) (string, bool)
 	// Seal encrypts a value, see secret.Store.Seal.
 	Seal func(value string) (string, error)
-	// Allow returns an error unless builds may read these files outside of the project.
+	// Allow returns an error unless builds may use this host in these ways.
 	Allow func([]trust.Use) error
 	// Progress gets short lines, from any goroutine.
 	Progress func(string)
@@ -164,7 +164,7 @@ func (p *project) uses() (list []trust.Use) {
 	for _, name := range p.Template.UsedImages() {
 		if c := p.components[name]; len(c.buildReads) > 0 {
 			list = append(list, trust.Use{
-				What: "build " + name + " with files outside of the project: " + joinSorted(c.buildReads, ", "),
+				What: "build " + name + " with more of this host than the project: " + joinSorted(c.buildReads, ", "),
 				Line: model.DockerReads + " = " + c.allReads(), Where: c.spec.File,
 			})
 		}

@@ -186,6 +186,14 @@ func TestABuildOutsideOfTheProjectNeedsTrust(t *testing.T) {
 	same(t, "reads in a work tree", f.lock().Components["web"].Properties[model.DockerReads], "")
 }
 
+func TestABuildInTheNetworkOfTheHostNeedsTrust(t *testing.T) {
+	f := newFixture(t, texts{"web": "build = .\nbuild.network = host"}, nil)
+	_, err := Run(t.Context(), f.engine, f.Request)
+	if _, is := errors.AsType[*trust.Needed](err); !is || len(f.engine.builds) > 0 {
+		t.Fatalf("%v, after %d builds", err, len(f.engine.builds))
+	}
+}
+
 func TestIgnoredFilesThatAnImageTakes(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, texts{".dockerignore": "logs/*", ".env": "", "logs/a": "", "dist/a": ""})
 	files, err := dockerfile.Open(f.Project, filepath.Join(f.Project, "Dockerfile"), f.Source)

@@ -32,7 +32,7 @@ type component struct {
 	folders             []string          // of its anonymous volumes
 	covered             []string          // the folders with any mount
 
-	reads, buildReads []string          // files outside of the project
+	reads, buildReads []string          // see model.DockerReads
 	outside           map[string]string // the values that it got from outside of the recipe, by name
 	private           bool              // the program has such a value, or a file
 

@@ -46,6 +46,9 @@ func (c *component) readImage() (needs []need) {
 		Hidden: c.Source, Target: c.value(image.KeyTarget), Network: c.value(image.KeyBuildNetwork), Platform: c.platform,
 		Args: map[string]string{}, Secrets: map[string]docker.BuildSecret{}, Contexts: map[string]string{},
 	}
+	if c.build.Network == "host" {
+		c.buildReads = append(c.buildReads, "the network")
+	}
 	c.readDockerfile()
 	for _, name := range c.list(image.KeyBuildPass) {
 		if value, set := c.lookup(name); set {

@@ -100,7 +100,7 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
 		}
 		if key == model.DockerReads {
-			what := "read the files of this host " + strings.ReplaceAll(value, "\n", ", ")
+			what := "use more of this host than the project: " + strings.ReplaceAll(value, "\n", ", ")
 			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
 		if _, mounts := mounted[key]; mounts || docker.OpensHost(key, value) {
