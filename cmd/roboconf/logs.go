@@ -53,11 +53,13 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 	if o.format != "text" && o.format != "json" {
 		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
 	}
+	f, err := theSite(ctx, o.site)
+	if err == nil {
+		path = withSlash(ctx, f, path)
+	}
 	if path != "" && !strings.HasPrefix(path, "/") {
 		return fmt.Errorf("%q is not the path of an instance, such as /vm/server, and names no application", path)
-	}
-	f, err := theSite(ctx, o.site)
-	if err != nil {
+	} else if err != nil {
 		return err
 	}
 	printed := false
@@ -93,6 +95,17 @@ func (o logsOptions) run(ctx context.Context, s streams, path string) error {
 		s.say("no output yet%s", why)
 	}
 	return err
+}
+
+// withSlash completes the path of an instance that lacks its first slash, as the name of a service does in Compose.
+func withSlash(ctx context.Context, d deployed, path string) string {
+	if path == "" || strings.HasPrefix(path, "/") {
+		return path
+	}
+	if st, err := d.Status(ctx); err == nil && checkInstance(st, "/"+path) == nil {
+		return "/" + path
+	}
+	return path
 }
 
 // checkInstance returns an error if a deployment has no instance at a path; "" and "/" stand for all.

@@ -29,7 +29,7 @@ func shellCommand(s streams) *cobra.Command {
 				return err
 			}
 			nameImplied(s, named, d)
-			return shell(cmd.Context(), s, d.Client, api.ShellRequest{Path: args[0], Command: args[1:]})
+			return shell(cmd.Context(), s, d.Client, api.ShellRequest{Path: withSlash(cmd.Context(), d, args[0]), Command: args[1:]})
 		},
 	}
 	cmd.Flags().StringVar(&named, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
