@@ -60,10 +60,14 @@ func TestShopAnswersAsUnderCompose(t *testing.T) {
 		p.up()
 		others = append(others, p.container("proxy")+p.container("db"))
 	})
-	p.expect(p.run("roboconf", "shell", "/web", "--", "env"), "OWNER=the-env-file")
+	p.expect(p.run("roboconf", "shell", "web", "--", "env"), "OWNER=the-env-file")
 	if !slices.Equal(got, want) || others[0] != others[1] {
 		t.Errorf("the answers are\n%q\nnot\n%q\nthe containers of proxy and database: %q", got, want, others)
 	}
+
+	p.write("compose.yaml", strings.NewReplacer("assets:/", "files:/", "volumes:\n  assets:", "volumes:\n  files:").Replace(p.read("compose.yaml")))
+	p.run("roboconf", "init")
+	p.expect(p.run("roboconf", "up", "--plan"), "/web no longer mounts the volume assets:/assets; it is kept")
 }
 
 // BenchmarkUp starts the shop with both programs in turn. A cold start has no container, and builds the last layer

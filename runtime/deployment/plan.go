@@ -228,7 +228,7 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
 	f.reviewImages(where, c)
 	c.Notes = slices.Concat(c.Notes, t.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
-	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c))
+	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), volumeNotes(*c))
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {

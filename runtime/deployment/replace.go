@@ -75,6 +75,20 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []string {
 	return []string{fmt.Sprintf("! a replaced machine keeps only its %s, and its recipes run again: %s", kept, api.Few(losing))}
 }
 
+// volumeNotes names the volumes that replaced machines leave, because their programs then start without those data.
+func volumeNotes(c Plan) (notes []string) {
+	for m := range platform.Machines(c.from.App) {
+		if !slices.Contains(c.Diff.Machines, m.Path) {
+			continue
+		}
+		wanted, _ := platform.Described(c.from.App.Graph, m, c.from.Targets)
+		for _, volume := range platform.LeftVolumes(c.Before.Requested[m.Path], wanted) {
+			notes = append(notes, fmt.Sprintf("! %s no longer mounts the volume %s; it is kept, and its data are not copied", m.Path, volume))
+		}
+	}
+	return notes
+}
+
 // keepData tells the platform which machines a plan replaces.
 func (s *Running) keepData(c Plan) error {
 	replacer, is := s.provider.(platform.Replacer)

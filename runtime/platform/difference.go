@@ -80,6 +80,25 @@ func Stateless(properties map[string]string) bool {
 	return properties[model.DockerVolumes] == "" && properties[model.DockerPorts] == ""
 }
 
+// LeftVolumes returns the volumes of a container that its successor does not mount at the same folder, as NAME:FOLDER.
+func LeftVolumes(has, wanted map[string]string) []string {
+	kept := volumesOf(wanted)
+	return slices.DeleteFunc(volumesOf(has), func(item string) bool { return slices.Contains(kept, item) })
+}
+
+// volumesOf returns the volumes of a machine and the shared ones that it mounts, sorted.
+func volumesOf(properties map[string]string) []string {
+	properties = ModelKeys(properties)
+	list := targetkeys.Items(properties[model.DockerVolumes])
+	for key, value := range properties {
+		if v, _ := image.ParseVolume(value); strings.HasPrefix(key, model.DockerMountPrefix) && v.Kind == image.Named {
+			list = append(list, v.Source+":"+v.Target)
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
 // HostPaths returns the paths of the host that some properties of the model mount, by key.
 func HostPaths(properties map[string]string) map[string]string {
 	paths := map[string]string{}

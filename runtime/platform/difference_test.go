@@ -2,6 +2,7 @@ package platform
 
 import (
 	"maps"
+	"strings"
 	"testing"
 )
 
@@ -34,6 +35,18 @@ func TestDifference(t *testing.T) {
 	}
 	if got := Difference(map[string]string{}, map[string]string{"docker.image": "own"}, nil); got != ImageChanged {
 		t.Errorf("with an image in the target: %q", got)
+	}
+}
+
+func TestLeftVolumes(t *testing.T) {
+	has := map[string]string{
+		"machine.volumes": "cache:/cache, db:/db", "docker.mount./a": "old:/a", "docker.mount./b": "b:/b", "docker.mount./c": "/src:/c",
+	}
+	wanted := map[string]string{
+		"docker.volumes": "cache:/cache", "docker.mount./db": "pg:/db", "docker.mount./a": "new:/a", "docker.mount./b": "b:/b:ro",
+	}
+	if got := strings.Join(LeftVolumes(has, wanted), " "); got != "db:/db old:/a" {
+		t.Errorf("left: %s", got)
 	}
 }
 
