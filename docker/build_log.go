@@ -197,6 +197,9 @@ func (l *buildLog) newVertex(name string) *buildStep {
 // sourceLine begins the excerpt of the Dockerfile in an error of buildx (solver/errdefs/source.go of BuildKit).
 var sourceLine = regexp.MustCompile(`^[^\s#:]+:(\d+)$`)
 
+// parseError is how engines before 23 name a line, with both builders (parseError in frontend/dockerfile/instructions).
+var parseError = regexp.MustCompile(`dockerfile parse error (?:on )?line (\d+): (.*)`)
+
 // failure describes the end of a build that failed.
 func (l *buildLog) failure() *BuildError {
 	_, _ = l.Write([]byte("\n"))
@@ -212,6 +215,9 @@ func (l *buildLog) failure() *BuildError {
 	for _, line := range l.last {
 		if found := sourceLine.FindStringSubmatch(line); found != nil {
 			e.Line, _ = strconv.Atoi(found[1])
+		} else if found := parseError.FindStringSubmatch(line); found != nil {
+			e.Line, _ = strconv.Atoi(found[1])
+			e.Reason, e.Output = found[2], nil
 		}
 	}
 	return e
