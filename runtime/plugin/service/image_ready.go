@@ -19,6 +19,8 @@ import (
 const (
 	idleTime    = 150 * time.Millisecond // that a program without ports has to be idle before it counts as started
 	longestBusy = 5 * time.Second        // until it counts as started although it computes
+	// openTime is how long a program without a health check has to listen. Many connect to a database only then, and end.
+	openTime = time.Second
 	// otherPortTime is how long a program may be silent while it listens elsewhere than it should.
 	otherPortTime = 20 * time.Second
 	longestStart  = 15 * time.Minute // also for a program that keeps printing
@@ -47,6 +49,7 @@ type readiness struct {
 	counted    time.Duration // the same for those that count
 	healthy    bool
 	healthyAge time.Duration // since when
+	closedAge  time.Duration // the last age without an open port
 }
 
 // dueCheck reports whether the health check has to run, and whether its failure counts. It runs at the intervals of the
@@ -98,11 +101,13 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 	case p.Health != nil:
 		return 0, errors.New("its first health check is not due")
 	case len(p.Ports) > 0 && !o.reachable:
-		if r.wasReady || o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
+		if r.closedAge = o.age; r.wasReady || o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
 			o.age >= max(longestStart, r.timeout) {
 			return agent.ServiceUnready, r.portError(o)
 		}
 		return 0, r.portError(o)
+	case len(p.Ports) > 0 && !r.wasReady && o.age-r.closedAge < openTime:
+		return 0, nil
 	case len(p.Ports) == 0 && !r.wasReady && (o.age < moment || o.idle < idleTime && o.age < longestBusy):
 		return 0, nil
 	}
