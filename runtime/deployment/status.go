@@ -1,6 +1,8 @@
 package deployment
 
 import (
+	"regexp"
+	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/model"
@@ -13,12 +15,31 @@ import (
 
 // LastOutput returns the last lines that the latest run of a recipe of an instance printed. op is the recipe, as in lifecycle.Failure.
 func (f Record) LastOutput(path, op string) []string {
-	const shown = 5
+	const searched = 100
 	var texts []string
-	for _, l := range outputlog.Last(f.path(f.logName()), path, op, shown) {
+	for _, l := range outputlog.Last(f.path(f.logName()), path, op, searched) {
 		texts = append(texts, l.Text)
 	}
-	return texts
+	return excerpt(texts)
+}
+
+// errorLine matches the line with which Node, Python, Java, Ruby or Go name what has ended a program.
+var errorLine = regexp.MustCompile(
+	`^(Caused by: |Exception in thread |panic: |fatal error: |[\w.$]*(Error|Exception)( \[\w+\])?: )|Error\)$`)
+
+// excerpt returns the last lines of some output. They follow the last error, if a stack trace has pushed that out.
+func excerpt(lines []string) []string {
+	const shown = 5
+	first := max(0, len(lines)-shown)
+	for k, line := range slices.Backward(lines) {
+		if errorLine.MatchString(line) {
+			if k >= first {
+				break
+			}
+			return slices.Concat([]string{line, "…"}, lines[first:])
+		}
+	}
+	return lines[first:]
 }
 
 // instances converts the statuses of the manager.
