@@ -200,6 +200,10 @@ func differences(want, got []manager.Status) (paths []string) {
 // back returns how long it takes to return to the old application; 0 if not everything is started again.
 func back(w World, s Scene, before []manager.Status) time.Duration {
 	want := plan.Want{App: s.Old, Recipes: s.OldRecipes, Start: true, Resume: true, Restart: true, Back: true}
+	want.Replace = map[string]plan.Replacement{}
+	for _, path := range s.Plan.Machines {
+		want.Replace[path] = plan.Replacement{}
+	}
 	p := plan.Make(want, have(w, s.New, s.NewRecipes))
 	if len(p.Refused) > 0 || len(p.Steps) == 0 {
 		return 0
