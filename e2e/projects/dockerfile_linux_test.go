@@ -121,18 +121,21 @@ func TestFailuresLeaveWhatRan(t *testing.T) {
 	p.expect(p.interruptAt("the new files were not released"), "2 of 2 started\n.*http://")
 }
 
-func TestAddressIsShownAfterABusyPort(t *testing.T) {
+func TestBusyPortStopsNothing(t *testing.T) {
 	t.Parallel()
 	p := upScratch(t)
-	p.run("roboconf", "down")
-	busy, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", p.port))
+	const recipe = "roboconf/graph/Web/recipe.properties"
+	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	p.must(err)
+	port := busy.Addr().(*net.TCPAddr).Port
+	p.write(recipe, strings.Replace(p.read(recipe), fmt.Sprint(p.port, ":"), fmt.Sprint(port, ":"), 1))
 	out, code := p.try("roboconf", "up", "--until", "started")
 	p.must(busy.Close())
 	if p.expect(out, "is in use", "recipe.properties"); code == 0 {
 		t.Errorf("up succeeds:\n%s", out)
 	}
-	p.expect(p.up(), fmt.Sprintf("http://127.0.0.1:%d", p.port))
+	p.expect(p.get("/"), " start$")
+	p.expect(p.up(), fmt.Sprintf("http://127.0.0.1:%d", port))
 }
 
 // interruptAt runs up, and presses Ctrl-C when it has printed a text. It must fail.

@@ -228,13 +228,13 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
 	f.reviewImages(where, c)
 	c.Notes = slices.Concat(c.Notes, t.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
-	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), volumeNotes(*c))
+	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.Blockers = append(c.Blockers, api.NoInstances)
 	}
-	c.Blockers = append(c.Blockers, f.portBlockers(c.Diff, c.named, app)...)
+	c.Blockers = slices.Concat(c.Blockers, f.portBlockers(c.Diff, c.named, app), f.busyPorts(where, *c))
 	if c.New {
 		others, _ := f.OnHost().List() // some may be damaged
 		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
@@ -246,7 +246,7 @@ func (f *Record) difference(
 	t *template.Template, app managerd.App, files releasePlan, replaced map[string]plan.Replacement,
 ) plan.Plan {
 	w := want(t, files.Wanted)
-	w.Replace = replaced
+	w.Replace, w.First = replaced, f.handovers(asDeployed(t, app), app)
 	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
 	p := plan.Make(w, app.Have())
 	if files.resumes && (p.Conflict != nil || p.Phases != nil) {

@@ -75,15 +75,15 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []string {
 	return []string{fmt.Sprintf("! a replaced machine keeps only its %s, and its recipes run again: %s", kept, api.Few(losing))}
 }
 
-// volumeNotes names the volumes that replaced machines leave, because their programs then start without those data.
-func volumeNotes(c Plan) (notes []string) {
+// leftVolumeNotes names the volumes that replaced machines leave, because their programs then start without those data.
+func leftVolumeNotes(c Plan) (notes []string) {
 	for m := range platform.Machines(c.from.App) {
 		if !slices.Contains(c.Diff.Machines, m.Path) {
 			continue
 		}
 		wanted, _ := platform.Described(c.from.App.Graph, m, c.from.Targets)
 		for _, volume := range platform.LeftVolumes(c.Before.Requested[m.Path], wanted) {
-			notes = append(notes, fmt.Sprintf("! %s no longer mounts the volume %s; it is kept, and its data are not copied", m.Path, volume))
+			notes = append(notes, "! "+m.Path+" no longer mounts the volume "+volume+"; it is kept, and its data are not copied")
 		}
 	}
 	return notes

@@ -123,7 +123,8 @@ func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) e
 	if err := s.upgradeAgents(ctx, c); err != nil {
 		return 0, err
 	}
-	if len(c.Diff.Machines) > 0 && s.Environment == "" && !w.Back { // what ran before is gone, so it is brought back
+	replaces := len(c.Diff.Machines) > 0 || s.handovers(c.named, c.Before) != nil
+	if replaces && s.Environment == "" && !w.Back { // what ran before is gone, so it is brought back
 		w.OrBack, c.release.OrBack = true, true
 	}
 	r, err := s.keepRelease(c, api.CallerOf(ctx).Name)

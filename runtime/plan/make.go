@@ -21,7 +21,7 @@ func Make(want Want, have Have) Plan {
 	}
 	lines := linesFor(want, have)
 	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
-	if len(want.Replace) > 0 {
+	if len(want.Replace)+len(want.First) > 0 {
 		lines = append(lines, overlapLines(want, have, lines)...)
 	} else if len(lines) == 0 && !want.AtOnce && !slices.ContainsFunc(have.Statuses, unfinished) {
 		return compare(want, have).inTurn()

@@ -48,6 +48,7 @@ func (o *orderer) write(result search.Result) []Phase {
 	for _, move := range moves {
 		w.move(move)
 	}
+	w.restartClients()
 	w.finish(result.Unresolved)
 	return w.phases()
 }

@@ -49,6 +49,9 @@ type Want struct {
 	FixedHosts bool
 	// Replace has the machines that differ from the files in what only a new one can get, by path.
 	Replace map[string]Replacement
+	// First are the paths of removed or replaced machines that must end before anything starts, because another one
+	// gets their port or their volume.
+	First []string
 	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets. Plans
 	// with different contexts have different digests.
 	Context string

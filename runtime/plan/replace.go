@@ -94,3 +94,22 @@ func (w *writer) undeployMachines(units []*unit) {
 		}
 	})
 }
+
+// restartClients requests the start of the images that stay while another one is replaced, because many programs end
+// when they lose their database. It changes nothing for those that still run, so the steps join the last phase.
+func (w *writer) restartClients() {
+	isImage := func(p part) bool { policy := w.graphOf(p).Policy(p.decl.Component); return policy.Image && !policy.Job }
+	interrupts := func(u *unit) bool { return (u.replaces || u.first) && slices.ContainsFunc(u.before, isImage) }
+	if !slices.ContainsFunc(w.units, interrupts) {
+		return
+	}
+	w.batch(func() {
+		for _, u := range w.units {
+			if p := u.top(); u.keeps && isImage(p) && w.serves(p.path) {
+				const reason = "it may have ended with another instance"
+				w.step(Step{Kind: Start, Path: p.path, Reason: reason, Gate: true, Op: manager.StartAlone{Path: p.path}})
+			}
+		}
+	})
+	w.drafts[len(w.drafts)-1].Last = len(w.steps)
+}

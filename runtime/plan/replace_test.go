@@ -79,3 +79,29 @@ func TestReplacedImageStopsNoImageThatImportsIt(t *testing.T) {
 		t.Errorf("the rollout is %+v after %q", s.rollout(), s.Runs)
 	}
 }
+
+// A machine that hands its volume or its port over ends before any other starts, also if its importer changes too.
+func TestMachineThatHandsOverEndsFirst(t *testing.T) {
+	files := func(lines ...string) plan.Want {
+		w := release("a", 80, 1)
+		w.App.Instances = fsmtest.Tree(append([]string{"/front VM", "/front/lb Balancer"}, lines...)...)
+		return asImages(w, "Worker", "Balancer")
+	}
+	web1, web2 := []string{"/web1 VM", "/web1/worker Worker"}, []string{"/web2 VM", "/web2/worker Worker"}
+	for name, next := range map[string]plan.Want{
+		"removed":                 files(web2...),
+		"removed, with importer":  replacing(files(web2...), false, "/front"),
+		"replaced":                replacing(files(slices.Concat(web1, web2)...), false, "/web1"),
+		"replaced, with importer": replacing(files(slices.Concat(web1, web2)...), false, "/web1", "/front"),
+	} {
+		s := newSite(t, files(web1...))
+		s.Effects, next.First = nil, []string{"/web1"}
+		p := s.push(next)
+		settle(s.Harness)
+		if s.rollout().State != manager.RolloutDone || s.Effects[0] != "terminate /web1" || !slices.Contains(s.Effects, "create /web2") {
+			t.Errorf("%s: the rollout is %+v after %q:\n%s", name, s.rollout(), s.Effects, p)
+		}
+		next.Replace, next.First = nil, nil
+		s.expectUpToDate(next)
+	}
+}

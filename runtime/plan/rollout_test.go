@@ -162,7 +162,8 @@ func TestRolloutWaitsForUpdates(t *testing.T) {
 func TestRolloutWaitsForSlowExports(t *testing.T) {
 	withDB := func(code, imports string) plan.Want {
 		w := release(code, 80, 2)
-		w.App.Graph = fsmtest.Graph("VM target", "Balancer < VM imports Worker.*", "DB < VM exports ip", "Worker < VM exports ip port=80"+imports)
+		w.App.Graph = fsmtest.Graph("VM target", "Balancer < VM imports Worker.*", "DB < VM exports ip",
+			"Worker < VM exports ip port=80"+imports)
 		w.App.Instances = append(w.App.Instances, fsmtest.Tree("/data VM", "/data/db DB")...)
 		return w
 	}

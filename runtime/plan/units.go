@@ -111,7 +111,7 @@ func (f unitFinder) visit(above string, children []*model.Instance, covering *un
 			continue
 		}
 		if f.replaces(path) && f.active(path) {
-			u = f.newUnit(unit{replaces: true, reason: f.want.Replace[path].Reason})
+			u = f.newUnit(unit{replaces: true, first: slices.Contains(f.want.First, path), reason: f.want.Replace[path].Reason})
 		} else if u == nil && f.restartAt[path] && f.active(path) {
 			u = f.newUnit(unit{restart: f.upgrades[path], reason: f.upgrades[path].reason})
 		}
@@ -198,7 +198,7 @@ func (f unitFinder) removal(g gone, u *unit) {
 	}
 	wider := f.widened(f.bridge, g)
 	first := wider == nil || slices.ContainsFunc(f.reruns, used) || f.blocksReplacement(g) ||
-		bindings(f.have.Graph, g.old) != nil && f.rebound(g)
+		slices.Contains(f.want.First, g.path) || bindings(f.have.Graph, g.old) != nil && f.rebound(g)
 	if !first {
 		f.bridge = wider
 	}
