@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,21 +140,25 @@ func offerInit(ctx context.Context, s streams, dir string) (string, error) {
 		return dir, nil
 	}
 	missing := fmt.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
-	if in, is := s.in.(*os.File); !is || !term.IsTerminal(in.Fd()) {
-		return "", missing
+	question := fmt.Sprintf("This project has no model yet. Create it in %s from %s", filepath.Join(dir, workspace.ModelFolder), file)
+	if done, err := askInit(ctx, s, dir, question); err != nil || !done {
+		return "", cmp.Or(err, missing)
 	}
-	fmt.Fprintf(s.err, "This project has no model yet. Create it in %s from %s, as roboconf init does? [Y/n] ",
-		filepath.Join(dir, workspace.ModelFolder), file)
+	return workspace.ModelOf(dir), nil
+}
+
+// askInit runs init for a project if there is a terminal, and its user agrees.
+func askInit(ctx context.Context, s streams, root, question string) (done bool, err error) {
+	if in, is := s.in.(*os.File); !is || !term.IsTerminal(in.Fd()) { // /dev/null would agree
+		return false, nil
+	}
+	fmt.Fprintf(s.err, "%s, as roboconf init does? [Y/n] ", question)
 	answer, err := readLine(ctx, s.in, nil)
-	if err != nil {
-		return "", err
-	}
-	if strings.TrimSpace(answer) != "" && !isYes(answer) {
-		return "", missing
+	if err != nil || strings.TrimSpace(answer) != "" && !isYes(answer) {
+		return false, err
 	}
 	s.out = s.err // the output of up may be JSON
-	err = initOptions{}.write(ctx, s, dir)
-	return workspace.ModelOf(dir), err
+	return true, initOptions{}.write(ctx, s, root)
 }
 
 // initLine returns the command that creates or updates the model of a project.
@@ -164,11 +169,26 @@ func initLine(root string) string {
 	return "roboconf init " + shellword.File(root)
 }
 
-// tellIfOutdated says in one line that the files of a project no longer match its model.
-func tellIfOutdated(ctx context.Context, s streams, model string) {
-	if reason := scaffold.Outdated(ctx, model, os.LookupEnv); reason != "" {
-		s.say("%s; update the model with: %s", reason, initLine(workspace.RootOf(model)))
+// tellIfOutdated says in one line that the files of a project no longer match its model. It returns that line; "" if
+// they match.
+func tellIfOutdated(ctx context.Context, s streams, model string) string {
+	line := scaffold.Outdated(ctx, model, os.LookupEnv)
+	if line != "" {
+		line += "; update the model with: " + initLine(workspace.RootOf(model))
+		s.say("%s", line)
 	}
+	return line
+}
+
+// offerUpdate is tellIfOutdated, and asks whether to update the model.
+func offerUpdate(ctx context.Context, s streams, model string) (outdated string, err error) {
+	if outdated = tellIfOutdated(ctx, s, model); outdated == "" {
+		return "", nil
+	}
+	if done, err := askInit(ctx, s, workspace.RootOf(model), "Update it now"); err != nil || done {
+		return "", err
+	}
+	return outdated, nil
 }
 
 // projects returns init for the workbench. offered is a project without a model that the user opened; "" for none.

@@ -105,7 +105,7 @@ func (o *upOptions) push(cmd *cobra.Command, s streams, dir, to string, yes bool
 		return err
 	}
 	o.environment = to
-	tellIfOutdated(cmd.Context(), s, dir)
+	o.outdated = tellIfOutdated(cmd.Context(), s, dir)
 	if !yes && o.apply == "" && !o.plan {
 		if !isTerminal(s.in) {
 			return errors.New("push: this is no terminal; add --yes, or --apply with the digest that --plan prints")

@@ -33,6 +33,7 @@ type upOptions struct {
 	as                                     string   // folder of the user, if this is a copy on the host of the manager
 	flagsOfPlan                            []string // the flags that the user gave, which roboconf up --apply needs again
 	confirm                                string   // question before a plan is applied; "" for none
+	outdated                               string   // see tellIfOutdated
 	plan                                   bool
 	diff                                   bool // with plan: only the steps, and errProblems if there are any
 	faults                                 bool // plans say what a fault during them would do
@@ -64,7 +65,7 @@ func upCommand(s streams) *cobra.Command {
 			"The manager of the deployment runs in the background, so nothing changes when the terminal is closed. It ends with the deployment.\n" +
 			"roboconf status, logs and down work from other terminals, and after a crash.\n" +
 			"\n" +
-			"With --watch, each saved file is applied, and the instances that it changes are upgraded at once (live\n" +
+			"With --watch, each saved file of the model is applied, and the instances that it changes are upgraded (live\n" +
 			"reload). With --restart=false, only services are, and all components if there is a rollout file.\n" +
 			"\n" +
 			"With --plan, the command only shows the plan and its digest. --apply DIGEST then applies exactly this plan: if the files or the\n" +
@@ -88,9 +89,13 @@ func upCommand(s streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if tellIfOutdated(cmd.Context(), s, dir); o.plan {
+			if o.plan {
+				tellIfOutdated(cmd.Context(), s, dir)
 				o.flagsOfPlan = flagsOfPlan(cmd)
 				return o.showPlan(cmd.Context(), s, dir)
+			}
+			if o.outdated, err = offerUpdate(cmd.Context(), s, dir); err != nil {
+				return err
 			}
 			return o.run(cmd.Context(), s, dir)
 		},

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// notReleased is the last line after the manager went back by itself.
+// notReleased begins the last line after the manager went back by itself.
 const notReleased = "the new files were not released"
 
 // follow prints the progress of the rollout of a release until it is done, and with started until everything is
@@ -31,8 +32,8 @@ func (u *upRun) follow(ctx context.Context, release int, started bool) error {
 	return err
 }
 
-// printRollout is follow without a change of u. returned reports whether the manager has left the release.
-func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned bool, err error) {
+// printRollout is follow without a change of u. returned is as in upRun.
+func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned string, err error) {
 	var stuck *api.ApplyPart
 	err = client.Stream(ctx, u.c, api.GetRollout, q, func(part api.ApplyPart) error {
 		switch {
@@ -55,7 +56,11 @@ func (u *upRun) printRollout(ctx context.Context, q api.RolloutQuery) (returned 
 		case part.Rehearsal != nil:
 			u.out.rehearsal(*part.Rehearsal)
 		}
-		returned = returned || part.Back != nil || part.Returned
+		if part.Back != nil && stuck.Status.Rollout.Reason != "" {
+			returned = notReleased + ": " + stuck.Status.Rollout.Reason
+		} else if part.Back != nil || part.Returned {
+			returned = cmp.Or(returned, notReleased)
+		}
 		return nil
 	})
 	u.out.showLast(nil)
@@ -87,17 +92,17 @@ func (u *upRun) report(ctx context.Context, release int) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
-		var returned bool
+		var returned string
 		var err error
 		if release != 0 {
 			returned, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
 		}
 		u.returned = returned
-		if err == nil || returned && errors.Is(err, api.ErrStuck) {
+		if err == nil || returned != "" && errors.Is(err, api.ErrStuck) {
 			_ = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
 		}
-		if returned {
-			u.out.say(notReleased)
+		if returned != "" {
+			u.out.say(returned)
 		}
 	})
 	return func() { cancel(); work.Wait() }

@@ -40,7 +40,7 @@ type upRun struct {
 
 	applying  bool     // a manager has begun a plan, and the end of that was not seen
 	begun     int      // the release that the manager has stored for this command; 0 for none
-	returned  bool     // the manager has left that release for the last good one
+	returned  string   // the last line, if the manager has left that release for the last good one
 	invalid   string   // what was said last about saved files that could not be applied
 	existed   bool     // it was deployed before this command
 	unapplied []string // the changes of the files that the plan refuses
@@ -246,8 +246,8 @@ func (u *upRun) work(ctx context.Context) error {
 	}
 	err := u.follow(ctx, u.begun, u.until != "")
 	switch {
-	case u.returned && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
-		defer u.out.say(notReleased)
+	case u.returned != "" && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
+		defer u.out.say(u.returned)
 		return cmp.Or(u.reportStarted(ctx), errProblems)
 	case errors.Is(err, api.ErrStuck) && u.until != "":
 		return cmp.Or(u.failedStop(ctx), u.reportStuck(ctx))
@@ -261,6 +261,10 @@ func (u *upRun) work(ctx context.Context) error {
 	}
 	if err == nil && len(u.unapplied) > 0 {
 		u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
+		return errProblems
+	}
+	if err == nil && u.outdated != "" && !u.back {
+		u.out.say("the deployment still differs from the project: " + u.outdated)
 		return errProblems
 	}
 	return err
@@ -397,7 +401,7 @@ func (u *upRun) end(ctx context.Context, why error) error {
 	}
 	u.out.say(u.name + " is undeployed and its machines are removed")
 	sayVolumes(u.out.s, u.out.of, removal)
-	if u.returned && !u.watch {
+	if u.returned != "" && !u.watch {
 		return errProblems
 	}
 	return nil

@@ -65,7 +65,8 @@ func TestShopAnswersAsUnderCompose(t *testing.T) {
 		t.Errorf("the answers are\n%q\nnot\n%q\nthe containers of proxy and database: %q", got, want, others)
 	}
 
-	p.write("compose.yaml", strings.NewReplacer("assets:/", "files:/", "volumes:\n  assets:", "volumes:\n  files:").Replace(p.read("compose.yaml")))
+	renamed := strings.NewReplacer("assets:/", "files:/", "volumes:\n  assets:", "volumes:\n  files:")
+	p.write("compose.yaml", renamed.Replace(p.read("compose.yaml")))
 	p.run("roboconf", "init")
 	p.expect(p.run("roboconf", "up", "--plan"), "/web no longer mounts the volume assets:/assets; it is kept")
 }
@@ -95,4 +96,46 @@ func BenchmarkUp(b *testing.B) {
 		b.ReportMetric(sums[1].Seconds()/float64(b.N), name+"-compose-s")
 		b.ReportMetric(sums[0].Seconds()/sums[1].Seconds(), name+"-ratio")
 	}
+}
+
+// The database fails if another one has its volume, and its client ends with its connection.
+const ledger = `services:
+  db:
+    image: busybox
+    command: >
+      sh -c 'mkdir /data/lock || exit 1; trap "rmdir /data/lock; exit" TERM;
+      echo start >>/data/log; httpd -f -p 8000 -h /data & wait'
+    ports: ["127.0.0.1:${PORT}:8000"]
+    volumes: [data:/data]
+    environment: {EDITION: one}
+  client:
+    image: busybox
+    command: >
+      sh -c 'until wget -qO/dev/null db:8000/log; do sleep 0.1; done;
+      while timeout 1 wget -qO/dev/null db:8000/log; do sleep 0.1; done; exit 1'
+    depends_on: [db]
+volumes:
+  data:
+`
+
+func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
+	t.Parallel()
+	testenv.NoRetry(t)
+	p := newShop(t)
+	p.write("compose.yaml", ledger)
+	p.run("roboconf", "init")
+	p.up()
+
+	p.write("compose.yaml", strings.Replace(ledger, "one", "two", 1))
+	if out, code := p.try("roboconf", "up", "--until", "started"); code != 1 || !strings.HasSuffix(out, "roboconf init\n") {
+		t.Errorf("before init, up exits with %d:\n%s", code, out)
+	}
+	p.run("roboconf", "init")
+	p.expect(p.up(), "replace /db: ", "4 of 4 started")
+	p.expect(p.get("/log"), "^start\nstart$")
+
+	p.write("compose.yaml", strings.ReplaceAll(ledger, "db", "database"))
+	p.run("roboconf", "init")
+	p.expect(p.up(), "1  remove /db: ", "4 of 4 started")
+	p.expect(p.get("/log"), "^start\nstart\nstart$")
 }
