@@ -72,6 +72,17 @@ func engineThat(t *testing.T, answer http.HandlerFunc) *Engine {
 	return e
 }
 
+func TestOnlyPodmanLacksNames(t *testing.T) {
+	for answer, want := range map[string]bool{
+		`{"dns_enabled":false}`: true, `{"dns_enabled":true}`: false, `{"message":"page not found"}`: false,
+	} {
+		e := pretendEngine(t, map[string]string{"/libpod/networks/roboconf-x/json": answer})
+		if e.LacksNames(t.Context(), "X") != want {
+			t.Errorf("with %s, want %t", answer, want)
+		}
+	}
+}
+
 func TestNoNetworkIsLeft(t *testing.T) {
 	for _, says := range []string{ // messages of libnetwork, before and since Docker 27
 		"could not find an available, non-overlapping IPv4 address pool among the defaults to assign to the network",

@@ -2,10 +2,13 @@ package docker
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -79,6 +82,24 @@ func (e *Engine) createNetwork(ctx context.Context, name, deployment string) err
 	o.IPAM = &network.IPAM{Config: config}
 	_, err = e.api.NetworkCreate(ctx, name, o)
 	return err
+}
+
+// LacksNames reports whether the engine says that the containers of a deployment cannot look each other up. Only Podman
+// does, in its own API, if it had no DNS plug-in when it made the network.
+func (e *Engine) LacksNames(ctx context.Context, deployment string) bool {
+	address := "http://engine/v4.0.0/libpod/networks/" + url.PathEscape(networkName(deployment)) + "/json"
+	q, _ := http.NewRequestWithContext(ctx, http.MethodGet, address, nil) // the address is valid
+	connect := func(ctx context.Context, _, _ string) (net.Conn, error) { return e.api.Dialer()(ctx) }
+	transport := &http.Transport{DialContext: connect, DisableKeepAlives: true}
+	answer, err := (&http.Client{Transport: transport, Timeout: connectTimeout}).Do(q)
+	if err != nil {
+		return false
+	}
+	defer answer.Body.Close()
+	var found struct {
+		DNS *bool `json:"dns_enabled"`
+	}
+	return json.NewDecoder(answer.Body).Decode(&found) == nil && found.DNS != nil && !*found.DNS
 }
 
 // ErrNetworkStays means that an engine does not remove an unused network.

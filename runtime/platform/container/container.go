@@ -70,6 +70,7 @@ var _ interface {
 	platform.ImageMaker
 	platform.HostUser
 	platform.Replacer
+	platform.Reviewer
 	platform.Observer
 	platform.LogReader
 	platform.VolumeStore
@@ -99,6 +100,21 @@ func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 		n.Here = shared.Gateway
 	}
 	return n, err
+}
+
+// Review implements platform.Reviewer. It warns if images cannot call each other by name, as they do under Compose.
+func (p *Provider) Review(ctx context.Context, q platform.Review) (notes, blockers []string) {
+	if len(q.Template.Images) == 0 || len(q.Template.App.Instances) < 2 {
+		return nil, nil
+	}
+	_ = withEngine(ctx, p.engines, func(e *docker.Engine) error { // MissingImages reports an engine that is away
+		if e.LacksNames(ctx, p.deployment.Domain) {
+			notes = append(notes, "! the names of machines do not resolve, because Podman has no DNS: "+
+				"install aardvark-dns (for CNI, the plug-in dnsname), then run roboconf down and up")
+		}
+		return nil
+	})
+	return notes, nil
 }
 
 // Remove removes the network of the deployment. If the engine keeps it, that is only reported.
