@@ -105,9 +105,9 @@ func (s *Running) keepData(c Plan) error {
 }
 
 // peersOf returns the names of the machines that a plan may create together. A plan with phases creates one after
-// another, and none has to wait for a later one.
+// another, and none has to wait for a later one. A single machine needs no name, which Podman may not resolve.
 func peersOf(c Plan) string {
-	if c.Diff.Phases != nil || len(c.from.Images) == 0 {
+	if c.Diff.Phases != nil || len(c.from.Images) == 0 || len(c.named.App.Instances) < 2 {
 		return ""
 	}
 	var names []string
