@@ -112,8 +112,8 @@ var clientVersion = regexp.MustCompile(`(\d+)\.\d+`)
 
 // findBuilder returns the best builder of this host for the engine.
 func (b *Builder) findBuilder(ctx context.Context) builderKind {
-	if _, err := exec.LookPath("podman"); b.isPodman(ctx) {
-		if err == nil {
+	if b.isPodman(ctx) {
+		if b.sharesStorage(ctx) {
 			return podman
 		}
 		return engineAPI // Podman has no BuildKit
@@ -139,6 +139,16 @@ func (e *Engine) isPodman(ctx context.Context) bool {
 		}
 	}
 	return false
+}
+
+// sharesStorage reports whether the command podman has the images of the engine without its service. With --url, it
+// does not send --ignorefile or the secrets of variables, and adds the Dockerfile and other secrets to the context,
+// from where COPY takes them (Podman 4.3).
+func (e *Engine) sharesStorage(ctx context.Context) bool {
+	const format = "--format={{.Host.ServiceIsRemote}} {{.Host.Hostname}} {{.Store.GraphRoot}}"
+	own, _ := exec.CommandContext(ctx, "podman", "info", format).Output() // empty without that command
+	found, err := e.api.Info(ctx, client.InfoOptions{})
+	return err == nil && near(e.host) && strings.TrimSpace(string(own)) == "false "+found.Info.Name+" "+found.Info.DockerRootDir
 }
 
 const (
@@ -186,7 +196,7 @@ func (b *Builder) buildByCommand(
 		defer os.RemoveAll(dir)
 		q.Dockerfile = filepath.Join(dir, filepath.Base(q.Dockerfile))
 		err = errors.Join(os.WriteFile(q.Dockerfile, []byte(files.Text), 0o600),
-			os.WriteFile(q.Dockerfile+dockerfile.IgnoreSuffix, []byte(files.Ignore), 0o600))
+			os.WriteFile(q.Dockerfile+dockerfile.IgnoreSuffix, []byte(ignoreText(b.kind, files.Ignore)), 0o600))
 		if err != nil {
 			return err
 		}
@@ -205,6 +215,17 @@ func (b *Builder) buildByCommand(
 	return err
 }
 
+// leadingSlash matches the beginning of a pattern of an ignore file.
+var leadingSlash = regexp.MustCompile(`(?m)^[ \t]*(!?)[ \t]*\.?/+`)
+
+// ignoreText adapts an ignore file to a builder. In --ignorefile, Podman 4.3 matches nothing with a leading slash.
+func ignoreText(kind builderKind, text string) string {
+	if kind == podman {
+		return leadingSlash.ReplaceAllString(text, "$1")
+	}
+	return text
+}
+
 // buildCommand returns the command of a build without its context, and the variables that it needs.
 func buildCommand(kind builderKind, host string, q Build, tag string) (words, env []string) {
 	// Attestations have the time of the build, so the id would change (Docker's manual, "Build variables").
@@ -213,7 +234,7 @@ func buildCommand(kind builderKind, host string, q Build, tag string) (words, en
 	case buildx: // the builder "default" is that of the engine, which docker build uses too
 		words = []string{"docker", "buildx", "build", "--builder=default", "--progress=plain"}
 	case podman: // the format of OCI has no HEALTHCHECK (podman-build(1))
-		words = []string{"podman", "--url=" + host, "build", "--format=docker", "--layers"}
+		words = []string{"podman", "build", "--format=docker", "--layers"}
 	default:
 		words = []string{"docker", "build", "--progress=plain"}
 	}

@@ -14,6 +14,9 @@ import (
 // buildByAPI builds with the classic builder. BuildKit needs a session over gRPC even to pull (moby issue 48112).
 func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog) error {
 	if len(q.Secrets)+len(q.Contexts) > 0 {
+		if b.isPodman(ctx) {
+			return errors.New("secrets and further contexts of a build need the command podman, with the host and the user of the engine")
+		}
 		return errors.New("secrets and further contexts of a build need BuildKit; " + buildxAdvice)
 	}
 	o := client.ImageBuildOptions{

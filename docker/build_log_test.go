@@ -73,3 +73,9 @@ func TestALoginIsOnlyForItsRegistry(t *testing.T) {
 		}
 	}
 }
+
+func TestPodmanGetsPatternsWithoutALeadingSlash(t *testing.T) {
+	if got := ignoreText(podman, "/.env\n!/a/b\n./c\n**/d\n/roboconf\n"); got != ".env\n!a/b\nc\n**/d\nroboconf\n" {
+		t.Errorf("got %q", got)
+	}
+}

@@ -47,3 +47,24 @@ func TestAnOldEngineGetsAFrontendForFurtherContexts(t *testing.T) {
 		_ = os.Remove(filepath.Join(dir, "docker.calls"))
 	}
 }
+
+func TestPodmanBuildsOnlyInTheStorageOfTheEngine(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "podman"), []byte("#!/bin/sh\necho $INFO\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir)
+	b := &Builder{Engine: pretendEngine(t, map[string]string{
+		"/version": `{"Components":[{"Name":"Podman Engine"}]}`, "/info": `{"Name":"here","DockerRootDir":"/store"}`,
+	})}
+	for info, want := range map[string]builderKind{
+		"false here /store": podman, "true here /store": engineAPI, "false there /store": engineAPI, "false here /home": engineAPI,
+	} {
+		if t.Setenv("INFO", info); b.findBuilder(t.Context()) != want {
+			t.Errorf("with %s, want the builder %d", info, want)
+		}
+	}
+	if words, _ := buildCommand(podman, b.host, Build{}, "t"); strings.Contains(strings.Join(words, " "), b.host) {
+		t.Errorf("%q uses the service", words)
+	}
+}
