@@ -38,7 +38,7 @@ func swarm() (string, error) {
 func kubernetes() (string, error) {
 	if err := bed(map[string]string{
 		"busybox-static": "/bin/busybox", "containerd": "containerd", "containernetworking-plugins": "/usr/lib/cni/bridge",
-		"etcd-server": "etcd", "openssl": "openssl",
+		"docker.io": "dockerd", "etcd-server": "etcd", "openssl": "openssl",
 	}); err != nil {
 		return "", err
 	}

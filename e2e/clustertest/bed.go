@@ -271,6 +271,16 @@ func (b *Bed) Run(t testing.TB, n Node, script string) string {
 	return output(t, b.NodeCommand(lasting(t), n, "bash", "-c", script))
 }
 
+// DockerHost returns the address of a node's engine. It works from this host, also while the node is cut off.
+// In Kubernetes, only the first node has one, which builds images and pushes them to Registry.
+func (b *Bed) DockerHost(n Node) string { return "unix://" + b.file(n.Name+".sock") }
+
+// Docker runs the command docker for a node's engine and returns its output. The command must succeed.
+func (b *Bed) Docker(t testing.TB, n Node, args ...string) string {
+	t.Helper()
+	return output(t, exec.Command("docker", append([]string{"-H", b.DockerHost(n)}, args...)...))
+}
+
 // SharedFolder creates a folder that all nodes have and all users may write to. It returns its paths.
 func (b *Bed) SharedFolder(t testing.TB) (onNodes, onHost string) {
 	t.Helper()

@@ -72,7 +72,7 @@ network() {
 	EOF
 	daemon registry docker-registry serve registry.yaml
 	daemon dns dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ \
-		--address=/debian.org/$gateway --local=/debian.org/
+		--address=/debian.org/$gateway --local=/debian.org/ --server=/svc.cluster.local/$gateway#5300
 	await curl -fsS http://$gateway:5000/v2/
 }
 

@@ -37,7 +37,8 @@ const (
 var kubernetes = kind{script: "kubernetes.sh", variable: KubernetesVariable, nodes: 2}
 
 // Kubernetes is a bed with a control plane and two nodes. The outer network reaches the addresses of pods and services;
-// they have no names in DNS. A silent node is not ready after 20 seconds, and its pods are evicted 15 seconds later.
+// only headless services have names in DNS. A silent node is not ready after 20 seconds, and its pods are evicted 15
+// seconds later.
 type Kubernetes struct {
 	*Bed
 	admin, user string // tokens
@@ -56,7 +57,7 @@ func StartKubernetes(ctx context.Context) (*Bed, error) {
 	}
 	k, err := connect(b)
 	if err == nil {
-		err = errors.Join(b.pushPause(ctx), k.addClasses(ctx), k.addVolumes(ctx))
+		err = errors.Join(b.pushPause(ctx), k.addClasses(ctx), k.addVolumes(ctx), k.serveNames(ctx))
 	}
 	if err != nil {
 		return nil, errors.Join(err, b.Close())

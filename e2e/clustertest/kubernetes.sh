@@ -27,6 +27,7 @@ start_cluster() {
 		await node_ready "$n"
 	done
 	ip route add 10.96.0.0/16 via "${gateway}1"
+	await docker -H "unix://$dir/node1.sock" version
 }
 
 credentials() {
@@ -81,6 +82,9 @@ start_node() {
 	done
 	make_cgroups
 	start_containerd
+	# This engine only builds and pushes, so it leaves the firewall of the node alone.
+	[ "$n" != 1 ] || daemon "$name-docker" dockerd -H "unix://$dir/$name.sock" --iptables=false \
+		--exec-opt native.cgroupdriver=cgroupfs --cgroup-parent "/$bed/docker" --insecure-registry "$gateway/32"
 	cat >/etc/kubelet.yaml <<-EOF
 		apiVersion: kubelet.config.k8s.io/v1beta1
 		kind: KubeletConfiguration
@@ -99,6 +103,7 @@ start_node() {
 		nodeStatusUpdateFrequency: 3s
 		volumePluginDir: /var/lib/flex
 		clusterDNS: [$gateway]
+		clusterDomain: cluster.local
 	EOF
 	daemon "$name-kubelet" ./kubernetes kubelet --config /etc/kubelet.yaml --kubeconfig kubeconfig --node-ip "$address"
 	echo $! >/run/kubelet.pid

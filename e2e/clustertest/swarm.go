@@ -5,7 +5,6 @@ package clustertest
 import (
 	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -30,15 +29,6 @@ func NewSwarm(t testing.TB) *Swarm {
 	t.Helper()
 	e2e.Swarm.Require(t)
 	return &Swarm{swarm.open(t, StartSwarm)}
-}
-
-// DockerHost returns the address of a node's engine. It works from this host, also while the node is cut off.
-func (s *Swarm) DockerHost(n Node) string { return "unix://" + s.file(n.Name+".sock") }
-
-// Docker runs the command docker for a node's engine and returns its output. The command must succeed.
-func (s *Swarm) Docker(t testing.TB, n Node, args ...string) string {
-	t.Helper()
-	return output(t, exec.Command("docker", append([]string{"-H", s.DockerHost(n)}, args...)...))
 }
 
 // Drain keeps tasks off a node until Undrain or the end of the test. It does not wait for them to move.
