@@ -89,6 +89,15 @@ func (s site) cluster(t testing.TB) story.Cluster {
 
 func TestStory(t *testing.T) { story.Run(t, newSite(t, clustertest.NewKubernetes(t)).cluster(t)) }
 
+func TestImages(t *testing.T) {
+	s := newSite(t, clustertest.NewKubernetes(t))
+	c := s.cluster(t)
+	c.Flags = []string{"--on", "kubernetes", "--publish", "NodePort"}
+	story.Images(t, c, story.ImageFacts{Port: `3\d{4}`, Hostname: `images-store-\w+-0`, Workloads: func() string {
+		return string(s.Do(t, "GET", s.path("/statefulsets"), ""))
+	}})
+}
+
 func BenchmarkTwentyMachines(b *testing.B) {
 	s := newSite(b, clustertest.NewKubernetes(b))
 	story.Benchmark(b, s.cluster(b), s.startBare)

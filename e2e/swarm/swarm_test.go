@@ -92,6 +92,16 @@ func (b bed) cluster(t testing.TB) story.Cluster {
 	}
 }
 
+func (b bed) images(t *testing.T) {
+	c := story.Cluster{
+		Bed: b.Bed, Flags: []string{"--on", "swarm", "--publish", "host"}, Target: "engine.constraint = " + onManager, Left: b.left,
+	}
+	story.Images(t, c, story.ImageFacts{Port: "8091", Hostname: "store", Workloads: func() string {
+		front := b.Docker(t, b.manager, "service", "ls", "--quiet", "--filter=name=images-front")
+		return b.Docker(t, b.manager, "service", "inspect", front)
+	}})
+}
+
 // objects returns the services, secrets, configs, networks and volumes of the manager node whose domain has a prefix.
 func (b bed) objects(t testing.TB, prefix string) (names []string) {
 	add := func(kind, name string, labels map[string]string) {

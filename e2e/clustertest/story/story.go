@@ -217,21 +217,23 @@ func (s *story) kill(t *testing.T) {
 
 func (s *story) destroy(t *testing.T) {
 	domain := s.Await(t, "the status", Started).Domain
-	left := func(want int) {
-		wait.Until(t, fmt.Sprintf("%d volumes and nothing else", want), func() error {
-			if volumes, others := s.Left(t, domain); len(volumes) != want || len(others) > 0 {
-				return fmt.Errorf("there are %q and %q", volumes, others)
-			}
-			return nil
-		})
-	}
 	s.Run(t, "volume", "destroy")
-	left(1)
+	s.awaitLeft(t, domain, 1)
 	s.Fails(t, "with data for the next machine", "orphans")
 
 	clitest.Write(t, filepath.Join(s.Dir, instancesFile), writerInstance)
 	s.Run(t, "of /store: the one of", "push", "--yes")
 	s.checkWriter(t)
 	s.Run(t, "", "destroy", "--volumes")
-	left(0)
+	s.awaitLeft(t, domain, 0)
+}
+
+func (c Cluster) awaitLeft(t *testing.T, domain string, want int) {
+	t.Helper()
+	wait.Until(t, fmt.Sprintf("%d volumes and nothing else", want), func() error {
+		if volumes, others := c.Left(t, domain); len(volumes) != want || len(others) > 0 {
+			return fmt.Errorf("there are %q and %q", volumes, others)
+		}
+		return nil
+	})
 }

@@ -1,0 +1,122 @@
+//go:build linux
+
+package story
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/e2e/clustertest"
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+const (
+	frontImage      = clustertest.Registry + "/front:1"
+	storeRecipe     = "graph/Store/recipe.properties"
+	storeDockerfile = "../store/Dockerfile"
+)
+
+// imagesProject has a pulled image with one file, which passes connections on to a built one with busybox.
+var imagesProject = map[string]string{
+	"store.env": "API_TOKEN=sealed-value\n",
+	"front/Dockerfile": "FROM scratch\nCOPY busybox /nc\n" +
+		`CMD ["/nc", "-ll", "-p", "8090", "-e", "/nc", "files", "8080"]`,
+	"store/Dockerfile": `FROM scratch
+COPY busybox /bin/busybox
+RUN ["/bin/busybox", "sh", "-c", "busybox --install -s /bin && mkdir /data /root /tmp && chown 1000 /data"]
+USER 1000
+WORKDIR /data
+ENV VERSION=first
+CMD echo $VERSION $(id -u) $PWD $(hostname) $API_TOKEN >>log && exec httpd -f -p 8080
+`,
+	"roboconf/descriptor/application.properties": "name = images\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
+		"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
+	"roboconf/graph/main.graph": "FrontVM {\ninstaller: target;\nchildren: Front;\n}\n" +
+		"StoreVM {\ninstaller: target;\nchildren: Store;\n}\n" +
+		"Front {\ninstaller: script;\nexports: port = 8090;\n}\nStore {\ninstaller: script;\nexports: port = 8080;\n}\n",
+	"roboconf/instances/main.instances": "instance of FrontVM {\nname: front;\ninstance of Front {\nname: front;\n}\n}\n" +
+		"instance of StoreVM {\nname: store;\ninstance of Store {\nname: store;\n}\n}\n",
+	"roboconf/graph/Front/recipe.properties": "image = " + frontImage + "\nports = 8091:8090\nstop-signal = SIGKILL\n",
+	"roboconf/" + storeRecipe: "build = store\nvolumes = data:/data\n" +
+		"aliases = files\nenv-files = store.env\n",
+}
+
+// ImageFacts is what differs between the engines in Images.
+type ImageFacts struct {
+	Port, Hostname string        // patterns for the published port of the front, and for the host name of the store
+	Workloads      func() string // returns the objects of the engine that name the images
+}
+
+// Images takes a project of two images from its first push to destroy. The engine of the first node builds them.
+func Images(t *testing.T, c Cluster, f ImageFacts) {
+	project, builder := clitest.Folder(t, imagesProject), c.Bed.Nodes[0]
+	busybox, err := os.ReadFile("/bin/busybox")
+	for _, folder := range []string{"front", "store"} {
+		if err := cmp.Or(err, os.WriteFile(filepath.Join(project, folder, "busybox"), busybox, 0o755)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.Bed.Docker(t, builder, "build", "--tag", frontImage, filepath.Join(project, "front"))
+	c.Bed.Docker(t, builder, "push", frontImage)
+	c.Env = append([]string{"DOCKER_HOST=" + c.Bed.DockerHost(builder)}, c.Env...)
+	s := &story{Cluster: c, User: c.user(t, filepath.Join(project, "roboconf"))}
+	s.Fails(t, storeRecipe+":1: the key build needs a registry", "push", "--yes")
+	s.Edit(t, TargetFile, "", "engine.registry = "+clustertest.Registry+"/team\n")
+
+	said := s.Run(t, "pushing "+clustertest.Registry+"/team/roboconf-images.store", "push", "--yes")
+	s.page = strings.TrimSpace(regexp.MustCompile(`http://\S+:` + f.Port + `/\n$`).FindString(said))
+	if !strings.Contains(said, "of /store: new") || s.page == "" {
+		t.Fatalf("the push lacks the volume or the address:\n%s", said)
+	}
+	s.awaitStarts(t, f.Hostname, "first")
+	if all := f.Workloads(); !strings.Contains(all, frontImage+"@sha256:") {
+		t.Errorf("the pulled image has no digest: %s", all)
+	}
+
+	s.Edit(t, storeRecipe, "data:/data", "data:/data, ./front:/front")
+	s.Fails(t, storeRecipe+":2: the key volumes mounts", "push", "--yes")
+	s.Edit(t, storeRecipe, ", ./front:/front", "")
+	s.Edit(t, storeDockerfile, "first", "second")
+	s.Run(t, "its image changed", "push", "--plan")
+	s.apply(t)
+	log := s.awaitStarts(t, f.Hostname, "first", "second")
+	s.Run(t, "no drift", "drift")
+	s.Run(t, log, "shell", "/store", "--", "cat", "/data/log")
+
+	s.Edit(t, storeDockerfile, "CMD ", "CMD echo no $((6 * 7)) here >&2; exit 3; ")
+	plan := s.Run(t, "its image changed", "push", "--plan")
+	said = s.Fails(t, "no 42 here", "push", "--apply", regexp.MustCompile(`--apply (\w+)`).FindStringSubmatch(plan)[1])
+	if !strings.Contains(said, "exit 3") {
+		t.Errorf("the push lacks the exit code:\n%s", said)
+	}
+
+	domain := s.Await(t, "the status", func(st api.Status) bool { return st.Running }).Domain
+	s.Run(t, "", "destroy", "--volumes")
+	s.awaitLeft(t, domain, 0)
+}
+
+// awaitStarts waits until the front serves the log of the store, with one line for each version, and returns it.
+func (s *story) awaitStarts(t *testing.T, hostname string, versions ...string) (log string) {
+	t.Helper()
+	rest := " 1000 /data " + hostname + " sealed-value\n"
+	want := regexp.MustCompile("^" + strings.Join(versions, rest) + rest + "$")
+	wait.Until(t, "the log "+want.String(), func() (err error) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		if log, err = s.request(ctx, http.MethodGet, s.page+"log", ""); err == nil && !want.MatchString(log) {
+			err = fmt.Errorf("it has %q", log)
+		}
+		return err
+	})
+	return log
+}
