@@ -116,7 +116,8 @@ func SpecOf(file string, v *properties.Values) *Spec {
 
 // isData reports whether the value of a key reaches the program as it is, so that its last line end counts.
 func isData(key string) bool {
-	return strings.HasPrefix(key, KeyEnv) || strings.HasPrefix(key, KeyFile) || strings.HasPrefix(key, KeyBuildArg)
+	return strings.HasPrefix(key, KeyEnv) || strings.HasPrefix(key, KeyFile) || strings.HasPrefix(key, KeyBuildArg) ||
+		strings.HasPrefix(key, KeyLabel)
 }
 
 // Family returns the values of the keys with a prefix, such as KeyEnv, by the rest of their key.
