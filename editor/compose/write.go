@@ -102,18 +102,20 @@ func (c *conversion) recipe(s *service) string {
 	return b.String()
 }
 
-// property returns the line of a property. It does not end with a blank, which editors would remove.
+// escapes writes the characters of a value that would end its line as \uXXXX, because check takes \n for a mistake.
+var escapes = strings.NewReplacer(`\`, `\\`, "\n", `\u000a`, "\r", `\u000d`, "\t", `\u0009`, "\f", `\u000c`,
+	"\u0085", `\u0085`, "\u2028", `\u2028`, "\u2029", `\u2029`)
+
+// outerBlank matches the blanks that a reader would skip, or an editor remove.
+var outerBlank = regexp.MustCompile(`^ | $`)
+
+// property returns the line of a property.
 func property(key, value string) string {
-	line := strings.TrimSuffix(javaprops.Encode(key, value, ""), "\n")
-	if line, blank := strings.CutSuffix(line, " "); blank && value == "" {
-		return line + "\n"
-	} else if blank {
-		if value == " " {
-			line = strings.TrimSuffix(line, `\`)
-		}
-		return line + `\u0020` + "\n"
+	value = outerBlank.ReplaceAllLiteralString(escapes.Replace(value), `\u0020`)
+	if strings.Contains(value, " ") && strings.ContainsAny(value[:1], `"'`) && strings.HasSuffix(value, value[:1]) {
+		value = fmt.Sprintf(`\u%04x%s`, value[0], value[1:]) // the quotes are meant
 	}
-	return line + "\n"
+	return strings.TrimSuffix(strings.TrimSuffix(javaprops.Encode(key, "", ""), "\n")+value, " ") + "\n"
 }
 
 // FS returns the files of the application as a file system in memory.
