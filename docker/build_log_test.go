@@ -79,3 +79,19 @@ func TestPodmanGetsPatternsWithoutALeadingSlash(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// The output of a step is the user's, so any bytes may reach the log, cut anywhere.
+func FuzzBuildLog(f *testing.F) {
+	f.Add("#3 [internal] load metadata for golang:1\n#5 [build 2/2] RUN go build\n#5 0.3 no\n#5 ERROR: 1\n", uint(9))
+	f.Add("Step 3/6 : RUN go build\rno Go files\n[2/2] STEP 3/3: COPY b /b\nDockerfile:3\n", uint(20))
+	f.Fuzz(func(t *testing.T, output string, cut uint) {
+		log := newBuildLog(&dockerfile.Context{Text: twoStages}, func(string) {})
+		cut %= uint(len(output) + 1)
+		_, _ = io.WriteString(log, output[:cut])
+		log.report(true)
+		_, _ = io.WriteString(log, output[cut:])
+		if got := log.failure(); len(got.Output) > lastBuildLines || got.Error() == "" {
+			t.Errorf("%d lines: %v", len(got.Output), got)
+		}
+	})
+}
