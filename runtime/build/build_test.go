@@ -210,3 +210,23 @@ func TestVariableFilesComeAfterDotenv(t *testing.T) {
 	same(t, "variables", p.Env, []string{"X=dotenv a b"})
 	same(t, "sealed", sealed, true)
 }
+
+// Any file of variables is read or refused, in both formats.
+func FuzzVariableFiles(f *testing.F) {
+	f.Add("\ufeff# a\nA=1\r\nexport B=\"${A:-x}\\n\" # b\nC='$A'\nD\nE=${F:?}\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		for name, value := range parseRaw(text, func(string) (string, bool) { return "", true }) {
+			if name == "" || strings.Contains(name, "=") || strings.Contains(name+value, "\n") {
+				t.Errorf("%q has the value %q", name, value)
+			}
+		}
+		p := &project{Request: Request{Project: t.TempDir(), Shell: func(string) (string, bool) { return "", false }}}
+		if err := os.WriteFile(filepath.Join(p.Project, dotenvFile), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := p.readDotenv(); err != nil && !strings.HasPrefix(err.Error(), "read .env: ") {
+			t.Errorf("the error does not name the file: %v", err)
+		}
+		secretsIn(p.dotenv)
+	})
+}
