@@ -184,7 +184,7 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 			}
 		}
 	}
-	return fail(fmt.Errorf("%w%s", clean(problem), r.without(raw)))
+	return fail(fmt.Errorf("%s%s", r.unmarked(clean(problem).Error()), r.without(raw)))
 }
 
 // errorAt returns an error at the line of a key of a service.

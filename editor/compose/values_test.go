@@ -2,6 +2,7 @@ package compose
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -44,4 +45,29 @@ services:
 func specOf(app *Application, component string) *image.Spec {
 	name := "graph/" + component + "/recipe.properties"
 	return image.SpecOf(name, properties.Schema{Keys: image.Keys()}.Read(name, properties.Parse(app.text(name))))
+}
+
+// Wherever a variable without a value is, the report or the error names it, and no mark of the reader is left.
+func TestUnsetVariablesAreNamed(t *testing.T) {
+	for converted, list := range map[bool][]string{
+		true: {
+			`volumes: ["${V}/web:/a"]`, `volumes: ["$V:/a:ro"]`, `volumes: ["${V:?set it}/web:/a"]`, `volumes: ["./${V}:/a"]`,
+			`volumes: ["data:${V}"]`, `volumes: ["data${V}:/a"]`, `volumes: ["${V}"]`, `volumes: [{type: bind, source: $V, target: /a}]`,
+			`environment: ["${V}=1"]`, `env_file: $V/a.env`, `working_dir: $V`, `container_name: $V-web`, `hostname: $V`, `dns: $V`,
+			`extra_hosts: ["a:$V"]`, `tmpfs: $V/tmp`, `devices: ["$V:/dev/x"]`, `expose: [$V]`, `restart: $V`, `stop_signal: $V`,
+			`profiles: [$V]`, `networks: {default: {aliases: [$V]}}`, `ports: ["$V:80"]`, `ports: ["80:$V"]`, `image: "$V/web:$V"`,
+		},
+		false: {`networks: [$V]`, `depends_on: [$V]`, `mem_limit: $V`, `volumes: [{type: volume, source: $V, target: /a}]`},
+	} {
+		for _, keys := range list {
+			app, err := read(t, "services: {web: {build: ., "+keys+"}}\nvolumes: {data: {}}")
+			want, got := "gives a value to V", fmt.Sprint(err)
+			if converted {
+				want, got = `: V;|V is required`, fmt.Sprint(app)
+			}
+			if !regexp.MustCompile(want).MatchString(got) || strings.Contains(got, "\x00") {
+				t.Errorf("%s: want %q in %q, %v", keys, want, got, err)
+			}
+		}
+	}
 }

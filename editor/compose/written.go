@@ -173,6 +173,16 @@ func (r *reader) keepPath(written, resolved string) string {
 	return "./" + pathMark + strconv.Itoa(len(r.paths)-1)
 }
 
+var markedPath = regexp.MustCompile(`\./` + pathMark + `\d+`)
+
+// unmarked returns a message of the library with the paths as they are written.
+func (r *reader) unmarked(text string) string {
+	return markedPath.ReplaceAllStringFunc(text, func(marked string) string {
+		written, _ := r.pathOf(marked)
+		return written
+	})
+}
+
 // isRemote reports whether the context of a build is no folder.
 func isRemote(context string) bool {
 	return strings.Contains(context, "://") || strings.HasPrefix(context, "git@") ||
