@@ -36,8 +36,12 @@ func (c *conversion) convert(s *service) {
 	s.set(image.KeyAliases, list(c.aliases(s)))
 	c.convertHealth(s)
 	c.convertLifecycle(s)
-	for _, name := range sortedKeys(s.Labels) {
-		s.put(image.KeyLabel+c.resolve(name), s.Labels[name])
+	for _, written := range sortedKeys(s.Labels) {
+		name, inName, _ := strings.Cut(c.resolve(written), "=")
+		s.put(image.KeyLabel+name, cmp.Or(s.Labels[written], literal(inName)))
+		if inName != "" {
+			c.note(s.Name, Changed, "labels", "%s: %s", written, resolvedNow)
+		}
 	}
 	c.tellFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
 }

@@ -71,3 +71,29 @@ func TestUnsetVariablesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+// A value of .env is not copied. Where the structure needs it, a finding says so.
+func TestValuesOfDotenvStayOutOfTheModel(t *testing.T) {
+	for copied, list := range map[bool][]string{
+		false: {
+			`environment: [S, "URL=db://a:${S}@db"]`, `env_file: .env`, `command: a $S`, `entrypoint: [a, $S]`, `user: $S`,
+			`healthcheck: {test: a $S}`, `healthcheck: {test: [CMD, $S]}`, `labels: [a=$S]`, `annotations: {a: $S}`,
+			`build: {context: "https://a:$S@example.org/a.git", args: [S, A=$S]}`, `logging: {options: {token: $S}}`,
+		},
+		true: {`environment: [$PAIR]`, `labels: [$PAIR]`, `extra_hosts: ["a:$S"]`, `build: {dockerfile_inline: FROM $S}`},
+	} {
+		for _, keys := range list {
+			app, err := project(t, map[string]string{
+				"compose.yaml": "services: {web: {image: x, " + keys + "}}", ".env": "S=hunter2\nPAIR=A=hunter2\n",
+			}, Source{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			all := fmt.Sprint(app)
+			if copied != strings.Contains(all, "hunter2") || copied != strings.Contains(report(app), resolvedNow) ||
+				strings.Contains(all, `\=hunter2`) {
+				t.Errorf("%s: %s", keys, all)
+			}
+		}
+	}
+}

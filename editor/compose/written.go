@@ -22,7 +22,7 @@ import (
 // the library tries them in any order; * also matches the items of a list.
 var (
 	writtenTexts = strings.Fields(`image user working_dir hostname container_name stop_signal platform runtime
-		labels.* command.[] entrypoint.[] healthcheck.test healthcheck.test.[] networks.*.aliases.[]
+		labels.* annotations.* command.[] entrypoint.[] healthcheck.test healthcheck.test.[] networks.*.aliases.[]
 		build.dockerfile build.target build.network build.args.* ports.[].published volumes.[].target
 		cap_add.[] group_add.[] security_opt.[] tmpfs tmpfs.[] dns dns.[] dns_search dns_search.[] dns_opt.[]`)
 	writtenLines  = strings.Fields("command entrypoint")
