@@ -97,3 +97,9 @@ func TestValuesOfDotenvStayOutOfTheModel(t *testing.T) {
 		}
 	}
 }
+
+func TestAFolderNamedDotenvIsSkipped(t *testing.T) {
+	if _, err := project(t, map[string]string{"compose.yaml": "services: {web: {image: x}}", ".env/bin/python": ""}, Source{}); err != nil {
+		t.Error(err)
+	}
+}
