@@ -97,7 +97,7 @@ func TestWhatCannotBeReadIsSaid(t *testing.T) {
 	}
 }
 
-// Every file that Compose accepts becomes an application with a valid graph.
+// Every file that Compose accepts becomes an application without severe findings.
 func FuzzRead(f *testing.F) {
 	shop, err := os.ReadFile("testdata/shop/compose.yaml")
 	if err != nil {
@@ -115,10 +115,8 @@ func FuzzRead(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, p := range findings(app) { // a value that no engine accepts is a finding of its recipe
-			if p.Level() == diag.Severe && !strings.HasSuffix(p.Place.File, load.RecipeFile) {
-				t.Errorf("%v\n%s", p, app.text("graph/main.graph"))
-			}
+		if found := findings(app); diag.Has(found, diag.Severe) {
+			t.Errorf("%v\n%v", found, app.Files)
 		}
 	})
 }

@@ -13,8 +13,11 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
 )
 
 // convert sets the keys of the recipe of a service, and adds notes about them.
@@ -44,6 +47,26 @@ func (c *conversion) convert(s *service) {
 		}
 	}
 	c.tellFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
+	c.refuseInvalid(s)
+}
+
+// composeKeys are the keys of a service for those of a recipe that have another name, by their first part.
+var composeKeys = map[string]string{
+	image.KeyWorkdir: "working_dir", image.KeyHealth: "healthcheck", image.KeyStopSignal: "stop_signal", image.KeyAliases: "networks",
+}
+
+// refuseInvalid refuses the values that no recipe may have, because check could name no line of the project for them.
+func (c *conversion) refuseInvalid(s *service) {
+	f := properties.Parse(c.recipe(s))
+	_, problems := load.CheckPolicy(load.RecipeFile, f)
+	for _, p := range problems {
+		at := slices.IndexFunc(f.Entries, func(e properties.Entry) bool { return f.LineOf(e).End > p.Place.Span.Start })
+		if p.Level() == diag.Severe && at >= 0 {
+			key, _, _ := strings.Cut(f.Entries[at].Key, ".")
+			c.refuse(s, cmp.Or(composeKeys[key], key), p.Message(diag.English))
+			s.order = slices.DeleteFunc(s.order, func(key string) bool { return key == f.Entries[at].Key })
+		}
+	}
 }
 
 func (s *service) setFlag(key string, on bool) {
@@ -222,13 +245,14 @@ func (c *conversion) convertHealth(s *service) {
 	s.set(image.KeyHealthStartInterval, duration(h.StartInterval))
 }
 
-// duration returns the value of a duration; "" if it is missing or 0, which means the default.
+// duration returns the value of a duration; "" if it is missing or 0, which means the default. A longer one than a
+// recipe accepts is cut, because files use it to say "never".
 func duration(d *types.Duration) string {
 	switch {
 	case d == nil || *d <= 0:
 		return ""
 	case time.Duration(*d)%time.Second == 0:
-		return fmt.Sprintf("%ds", time.Duration(*d)/time.Second)
+		return fmt.Sprintf("%ds", min(time.Duration(*d), model.MaxDuration)/time.Second)
 	}
 	return fmt.Sprintf("%dms", max(time.Duration(*d).Milliseconds(), 1))
 }

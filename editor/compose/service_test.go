@@ -106,6 +106,7 @@ func TestKeysOfAService(t *testing.T) {
 		`healthcheck: {test: "a $$B"}`: "health = a $$B",
 		`healthcheck: {disable: true}`: "health = none",
 		`healthcheck: {interval: 1s}`:  "health\nhealth.interval = 1s",
+		`healthcheck: {interval: 99h}`: "health.interval = 86400s",
 		`restart: unless-stopped`:      "restart = always",
 		`restart: "on-failure:4"`:      "restart = on-failure:4",
 		`stop_grace_period: 1m30s`:     "timeout.stop = 90s\nrestart = no",
@@ -283,6 +284,8 @@ func TestWhatComposeRefusesIsRefused(t *testing.T) {
 			"compose.yaml:5: service web: healthcheck.start_interval requires",
 		"restart: sometimes":      "compose.yaml:4: service web: restart must be",
 		"volumes: ['data:/data']": "undefined volume data",
+		"working_dir: app":        "compose.yaml:4: service web: The value of workdir is not valid",
+		"user: a b":               "compose.yaml:4: service web: The value of user is not valid",
 		"mem_limit: $SIZE":        "neither .env nor the shell gives a value to SIZE",
 		"command: 'echo ${'":      "compose.yaml:4: service web, command",
 	} {
