@@ -9,10 +9,12 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
 )
 
 func TestTheShopBecomesAnApplication(t *testing.T) {
@@ -74,6 +76,32 @@ func TestNamesAreFitAndDifferent(t *testing.T) {
 	}
 	if found := findings(app); diag.Has(found, diag.Warning) {
 		t.Errorf("findings: %v", found)
+	}
+}
+
+func TestKeywordsAndSimilarNamesAsServices(t *testing.T) {
+	for _, name := range strings.Fields(`import Import IMPORT facet instance instanceof instance-of of external optional children
+		exports imports installer extends facets name count channels random target script ip port container a.b w1 . .. -`) {
+		app, err := read(t, fmt.Sprintf("services: {%q: {image: x, expose: [80]}, a-b: {image: x}, "+
+			"w: {image: x, scale: 2, depends_on: [%[1]q]}}", name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found := findings(app); len(found) > 0 {
+			t.Errorf("%s: %v", name, found)
+		}
+	}
+}
+
+func TestTargetIDsAreValid(t *testing.T) {
+	for _, name := range []string{"c app", "café", "_shop", strings.Repeat("long ", 20) + "name"} {
+		app, err := Read(t.Context(), "testdata/shop/compose.yaml", name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if id := properties.Parse(app.text("graph/Container/target.properties")).Value("id"); !model.IsTargetID(id) {
+			t.Errorf("%s: the id is %q", name, id)
+		}
 	}
 }
 

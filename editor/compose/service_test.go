@@ -83,6 +83,8 @@ func TestKeysOfAService(t *testing.T) {
 			"ports = 80, ${P:-81}:81, 7000-7010:7000-7010/udp",
 		`ports: [{target: 80, published: "$P", host_ip: "::1"}]`: "ports = [::1]:$P:80",
 		`ports: ["8080:80", "6005-6015:81"], scale: 2`:           "ports = 80, 6005-6015:81",
+		`ports: ["53:53/tcp", "53:53/udp", "[::1]:1:2"]`:         "ports = 53:53/tcp, 53:53/udp, [::1]:1:2",
+		`ports: ["10000-20000:10000-20000/udp", 80]`:             "ports = 80",
 		`ports: [80], command: sleep infinity`:                   "ready = none",
 		`expose: [80], command: [tail, -f, /dev/null]`:           "ready = none",
 		`ports: [80], command: sh -c "sleep 5; serve"`:           "ready",
@@ -103,14 +105,18 @@ func TestKeysOfAService(t *testing.T) {
 		`healthcheck: {test: [CMD, a, b], interval: 90s, timeout: 1.5s, retries: 2}`: "" +
 			`health = ["a", "b"]` +
 			"\nhealth.interval = 90s\nhealth.timeout = 1500ms\nhealth.retries = 2",
-		`healthcheck: {test: "a $$B"}`: "health = a $$B",
-		`healthcheck: {disable: true}`: "health = none",
-		`healthcheck: {interval: 1s}`:  "health\nhealth.interval = 1s",
-		`healthcheck: {interval: 99h}`: "health.interval = 86400s",
-		`restart: unless-stopped`:      "restart = always",
-		`restart: "on-failure:4"`:      "restart = on-failure:4",
-		`stop_grace_period: 1m30s`:     "timeout.stop = 90s\nrestart = no",
-		`read_only: true, pid: host`:   "option.readonly-rootfs = true\noption.pid-mode = host",
+		`healthcheck: {test: "a $$B"}`:                             "health = a $$B",
+		`healthcheck: {disable: true}`:                             "health = none",
+		`healthcheck: {interval: 1s}`:                              "health\nhealth.interval = 1s",
+		`healthcheck: {interval: 99h}`:                             "health.interval = 86400s",
+		`restart: unless-stopped`:                                  "restart = always",
+		`restart: "on-failure:4"`:                                  "restart = on-failure:4",
+		`stop_signal: SIGINT`:                                      "stop-signal = SIGINT",
+		`mem_limit: 512m, cpus: 0.1`:                               "option.memory = 536870912\noption.nano-cpus = 100000000",
+		`cap_add: [A, B], extra_hosts: ["b:1.2.3.4", "a:1.2.3.4"]`: "option.cap-add = A,B\noption.extra-hosts = a:1.2.3.4,b:1.2.3.4",
+		`networks: {default: {aliases: [store]}}`:                  "aliases = store",
+		`stop_grace_period: 1m30s`:                                 "timeout.stop = 90s\nrestart = no",
+		`read_only: true, pid: host`:                               "option.readonly-rootfs = true\noption.pid-mode = host",
 		`deploy: {restart_policy: {condition: on-failure, max_attempts: 2, delay: 3s}}`: "" +
 			"restart = on-failure:2\nrestart.delay = 3s",
 
@@ -282,12 +288,16 @@ func TestWhatComposeRefusesIsRefused(t *testing.T) {
 	for service, want := range map[string]string{
 		"healthcheck:\n      start_interval: 1s": "" +
 			"compose.yaml:5: service web: healthcheck.start_interval requires",
-		"restart: sometimes":      "compose.yaml:4: service web: restart must be",
-		"volumes: ['data:/data']": "undefined volume data",
-		"working_dir: app":        "compose.yaml:4: service web: The value of workdir is not valid",
-		"user: a b":               "compose.yaml:4: service web: The value of user is not valid",
-		"mem_limit: $SIZE":        "neither .env nor the shell gives a value to SIZE",
-		"command: 'echo ${'":      "compose.yaml:4: service web, command",
+		"restart: sometimes":        "compose.yaml:4: service web: restart must be",
+		"volumes: ['data:/data']":   "undefined volume data",
+		"working_dir: app":          "compose.yaml:4: service web: The value of workdir is not valid",
+		"user: a b":                 "compose.yaml:4: service web: The value of user is not valid",
+		"deploy: {no: 1}":           "service web, deploy: additional properties 'no' not allowed",
+		"mem_limit: much":           "service web, mem_limit: invalid size: 'much'",
+		"healthcheck: {test: true}": "service web, healthcheck.test: must be a string",
+		"labels:\u00a0a":            "line 4 of compose.yaml has U+00A0 (no-break space)",
+		"mem_limit: $SIZE":          "neither .env nor the shell gives a value to SIZE",
+		"command: 'echo ${'":        "compose.yaml:4: service web, command",
 	} {
 		_, err := read(t, "services:\n  web:\n    image: x\n    "+service+"\n")
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -305,4 +315,47 @@ func TestAProviderIsLeftOut(t *testing.T) {
 	if len(app.Services) != 1 || !strings.Contains(report(app), "compose.yaml:4: provider: the service is left out") {
 		t.Errorf("%v\n%s", app.Services, report(app))
 	}
+}
+
+func TestWhatChangesNothingIsNoFinding(t *testing.T) {
+	app, err := read(t, `services: {web: {image: x, restart: "no", healthcheck: {disable: true}, volumes: [], init: true,
+  deploy: {mode: replicated, endpoint_mode: vip}, network_mode: bridge, x-own: 1}}`)
+	if err != nil || report(app) != "" {
+		t.Error(err, app)
+	}
+}
+
+func TestADependencyWithoutAnInstance(t *testing.T) {
+	app, err := read(t, "services: {db: {image: x, scale: 0}, mq: {image: x, profiles: [a]}, web: {image: x, depends_on: [db, mq]}}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(app.text("graph/main.graph"), "imports: Db.ip (optional), Mq.ip;") ||
+		!strings.Contains(app.text("instances/main.instances"), "instance of MqMachine") {
+		t.Errorf("web must not wait for db, and must get mq: %v", app.Files)
+	}
+}
+
+// Paths start at the folder of their file, not at the current one.
+func TestFilesOfVariablesAreBesideTheirComposeFile(t *testing.T) {
+	app, err := project(t, map[string]string{
+		"compose.yaml":     "include: [sub/compose.yaml]\nservices: {api: {extends: {file: sub/base.yaml, service: base}}}",
+		"sub/compose.yaml": "services: {cache: {image: x, env_file: cache.env, label_file: missing}}",
+		"sub/base.yaml":    "services: {base: {image: x, env_file: ../../base.env}}",
+	}, Source{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantKeys(t, app, "Cache", "env-files = sub/cache.env")
+	wantKeys(t, app, "Api", "env-files = ../base.env")
+}
+
+func TestSeveralFilesAndAPipe(t *testing.T) {
+	t.Chdir(write(t, map[string]string{"more.yaml": "services: {web: {image: b, scale: $N}}", ".env": "N=2"}, nil))
+	piped := strings.NewReader("name: piped\nservices: {web: {image: a, command: run, volumes: ['./a:/a']}}")
+	app, err := ReadFrom(t.Context(), Source{Files: []string{"-", "more.yaml"}, Stdin: piped}, "")
+	if err != nil || app.Name != "piped" || app.Services[0].Copies != 2 {
+		t.Fatal(err, app)
+	}
+	wantKeys(t, app, "Web", "image = b\ncommand = run\nvolumes = ./a:/a")
 }
