@@ -3,6 +3,8 @@ package compose
 import (
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/model/diag"
 )
 
 func TestThePortOfADockerfile(t *testing.T) {
@@ -78,6 +80,20 @@ func FuzzDockerfile(f *testing.F) {
 			if portNumber(port) == 0 {
 				t.Errorf("%q is no port", port)
 			}
+		}
+	})
+}
+
+// Every Dockerfile with a Procfile is refused, or becomes an application without severe findings.
+func FuzzProcfile(f *testing.F) {
+	f.Add("FROM x\nEXPOSE 80 53/udp\nENTRYPOINT [\"a\"]", "web: a -p $PORT\r\nrelease: 'b'\n# c\n1-a: [\"d\"]\nconsole: e\n?")
+	f.Fuzz(func(t *testing.T, dockerfile, procfile string) {
+		app, err := project(t, map[string]string{"Dockerfile": dockerfile, "Procfile": procfile}, Source{})
+		if err != nil {
+			return
+		}
+		if found := findings(app); diag.Has(found, diag.Severe) {
+			t.Errorf("%v\n%v", found, app.Files)
 		}
 	})
 }
