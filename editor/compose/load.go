@@ -115,11 +115,11 @@ func reason(err error) error {
 // load validates the files as Compose does, then reads them without the defaults that Compose adds.
 func (r *reader) load(ctx context.Context) (*types.Project, error) {
 	logrus.SetOutput(io.Discard) // the library writes warnings there; the notes contain the important ones
-	whole, err := loader.LoadWithContext(ctx, r.fresh(), r.options)
+	whole, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options)
 	if err != nil {
 		return nil, r.blame(ctx, err)
 	}
-	project, err := loader.LoadWithContext(ctx, r.fresh(), r.options, func(o *loader.Options) {
+	project, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options, func(o *loader.Options) {
 		o.SkipNormalization, o.SkipDefaultValues, o.SkipConsistencyCheck = true, true, true
 	})
 	if err != nil {
@@ -127,6 +127,20 @@ func (r *reader) load(ctx context.Context) (*types.Project, error) {
 	}
 	project.Name = whole.Name
 	return project, nil
+}
+
+// guarded calls a loader of the library, which panics for some values of a wrong type, such as an empty context of a
+// build (absContextPath in its package paths).
+func guarded[T any](
+	ctx context.Context, load func(context.Context, types.ConfigDetails, ...func(*loader.Options)) (T, error),
+	details types.ConfigDetails, options ...func(*loader.Options),
+) (result T, err error) {
+	defer func() {
+		if recover() != nil {
+			err = errors.New("a value is empty, or has a wrong type")
+		}
+	}()
+	return load(ctx, details, options...)
 }
 
 // fresh returns the files without variables, because the library would copy their values into the project.
@@ -154,9 +168,9 @@ func (r *reader) options(o *loader.Options) {
 func (r *reader) blame(ctx context.Context, problem error) error {
 	names := r.names()
 	fail := func(err error) error { return fmt.Errorf("read %s: %w%s", names, err, r.oddities()) }
-	raw, err := loader.LoadModelWithContext(ctx, r.fresh(), func(o *loader.Options) {
+	raw, err := guarded(ctx, loader.LoadModelWithContext, r.fresh(), func(o *loader.Options) {
 		r.options(o)
-		o.SkipValidation, o.SkipNormalization, o.SkipInterpolation = true, true, true
+		o.SkipValidation, o.SkipNormalization, o.SkipInterpolation, o.ResolvePaths = true, true, true, false
 	})
 	if err != nil {
 		return fail(clean(problem))
@@ -174,7 +188,7 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 			file := types.ConfigFile{Filename: names, Content: []byte{}}
 			file.Config = map[string]any{"services": map[string]any{name: alone}}
 			details.ConfigFiles = []types.ConfigFile{file}
-			_, err := loader.LoadWithContext(ctx, details, func(o *loader.Options) {
+			_, err := guarded(ctx, loader.LoadWithContext, details, func(o *loader.Options) {
 				r.options(o)
 				o.SkipNormalization, o.SkipConsistencyCheck, o.SkipExtends = true, true, true
 			})

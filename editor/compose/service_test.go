@@ -294,6 +294,7 @@ func TestWhatComposeRefusesIsRefused(t *testing.T) {
 		"user: a b":                 "compose.yaml:4: service web: The value of user is not valid",
 		"deploy: {no: 1}":           "service web, deploy: additional properties 'no' not allowed",
 		"mem_limit: much":           "service web, mem_limit: invalid size: 'much'",
+		"build: {context: }":        "service web, build.context: must be a string",
 		"healthcheck: {test: true}": "service web, healthcheck.test: must be a string",
 		"labels:\u00a0a":            "line 4 of compose.yaml has U+00A0 (no-break space)",
 		"mem_limit: $SIZE":          "neither .env nor the shell gives a value to SIZE",
