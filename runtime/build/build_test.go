@@ -3,6 +3,7 @@ package build
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -72,6 +73,19 @@ func TestVariablesComeFromAllSourcesAndAreSealed(t *testing.T) {
 	f.Environment = "prod"
 	if p, _ := f.program(); !slices.Contains(p.Env, "B=") {
 		t.Errorf("an environment has read .env: %q", p.Env)
+	}
+}
+
+func TestFilesOfVariablesAsEditorsSaveThem(t *testing.T) {
+	for form, text := range map[string]string{
+		"CR": "A=1\rB=é\r", "Windows-1252": "A=1\r\nB=\xe9\r\n", "UTF-16": "\xff\xfeA\x00=\x001\x00\n\x00B\x00=\x00\xe9\x00",
+	} {
+		f := newFixture(t, texts{"web": "image = web\nenv.L = $A$B\nenv-files = .env"}, texts{".env": text})
+		p, err := load(f.Request)
+		if err != nil {
+			t.Fatal(form, err)
+		}
+		same(t, form, fmt.Sprint(p.components["web"].env), "map[A:1 B:é L:1é]")
 	}
 }
 

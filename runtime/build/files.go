@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // realPath returns a path without links; the same path if it does not exist.
@@ -84,6 +86,13 @@ func readFile(name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s has more than %d KiB", name, largestFile>>10)
 	}
 	return text, err
+}
+
+// readText reads a file of variables in the encodings and with the line ends that editors save.
+func readText(name string) (string, error) {
+	data, err := readFile(name)
+	text, form := textfile.Decode(data)
+	return strings.TrimPrefix(textfile.EndLines(text), "\ufeff"), cmp.Or(err, form.Err())
 }
 
 // missing says that a file does not exist, and offers a sample of it.

@@ -1,7 +1,6 @@
 package build
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -34,9 +33,9 @@ func (p *project) readDotenv() error {
 	if info, err := os.Stat(file); p.Environment != "" || err != nil || info.IsDir() { // it may be a virtualenv
 		return nil
 	}
-	text, err := readFile(file)
+	text, err := readText(file)
 	if err == nil {
-		p.dotenv, err = dotenv.ParseWithLookup(bytes.NewReader(text), p.variable)
+		p.dotenv, err = dotenv.ParseWithLookup(strings.NewReader(text), p.variable)
 	}
 	if err != nil {
 		return fmt.Errorf("read %s: %w", p.shown(file), err)
@@ -82,10 +81,10 @@ func (c *component) ownVariables() map[string]string {
 	c.variables = map[string]string{}
 	for _, item := range slices.Backward(c.list(image.KeyVariableFiles)) {
 		file := c.path(item, &c.reads)
-		text, err := readFile(file)
+		text, err := readText(file)
 		var values map[string]string
 		if err == nil {
-			values, err = dotenv.ParseWithLookup(bytes.NewReader(text), c.lookup)
+			values, err = dotenv.ParseWithLookup(strings.NewReader(text), c.lookup)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			c.fail(image.KeyVariableFiles, "%s", c.missing(file))
@@ -163,7 +162,7 @@ func (c *component) readEnvFile(item string, own map[string]string) {
 	item, raw := strings.CutPrefix(item, image.Raw)
 	var reads []string
 	file := c.path(item, &reads)
-	text, err := readFile(file)
+	text, err := readText(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if !optional {
 			c.fail(image.KeyEnvFiles, "%s", c.missing(file))
@@ -172,9 +171,9 @@ func (c *component) readEnvFile(item string, own map[string]string) {
 	}
 	var values map[string]string
 	if err == nil && raw {
-		values = parseRaw(string(text), c.lookup)
+		values = parseRaw(text, c.lookup)
 	} else if err == nil {
-		values, err = dotenv.ParseWithLookup(bytes.NewReader(text), func(name string) (string, bool) {
+		values, err = dotenv.ParseWithLookup(strings.NewReader(text), func(name string) (string, bool) {
 			if value, set := c.lookup(name); set {
 				return value, true
 			}
@@ -198,7 +197,7 @@ func (c *component) readEnvFile(item string, own map[string]string) {
 // parseRaw parses a file as docker run --env-file does (pkg/kvfile of docker/cli): quotes and dollar signs stay.
 func parseRaw(text string, lookup func(string) (string, bool)) map[string]string {
 	values := map[string]string{}
-	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
+	for line := range strings.Lines(text) {
 		name, value, set := strings.Cut(strings.TrimLeft(strings.TrimRight(line, "\r\n"), " \t"), "=")
 		if name == "" || name[0] == '#' {
 			continue
