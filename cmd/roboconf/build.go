@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -198,6 +199,13 @@ func (u *upRun) awaitBuild(ctx context.Context, started error) error {
 	if started != nil && ctx.Err() == nil {
 		return started
 	}
+	waiting, stop := context.WithCancel(ctx)
+	defer stop()
+	go func() { // a manager with nothing deployed ends unless a client is connected
+		if st, err := u.c.Status(waiting); started == nil && err == nil {
+			_ = u.c.Events(waiting, api.EventQuery{Since: st.Revision}, func(feed.Event) error { return nil })
+		}
+	}()
 	failure := u.built()
 	if failure == nil || started != nil {
 		return cmp.Or(failure, started)

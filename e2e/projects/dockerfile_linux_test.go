@@ -121,6 +121,16 @@ func TestFailuresLeaveWhatRan(t *testing.T) {
 	p.expect(p.interruptAt("the new files were not released"), "2 of 2 started\n.*http://")
 }
 
+// The manager starts beside the build, and would end after 10 s without work.
+func TestSlowFirstBuild(t *testing.T) {
+	t.Parallel()
+	p := newProject(t, "scratch")
+	p.write("Dockerfile", "FROM busybox\nRUN sleep 13 # "+p.dir+"\nCMD httpd -f -p $PORT -h /etc\n")
+	p.run("roboconf", "init", "--port", fmt.Sprint(p.port))
+	p.up()
+	p.expect(p.get("/hostname"), "web")
+}
+
 func TestBusyPortStopsNothing(t *testing.T) {
 	t.Parallel()
 	p := upScratch(t)
