@@ -188,7 +188,8 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 		}
 		seen[g] = true
 		for _, used := range byRank(uses[g]) {
-			if g.rank > rankBroken && (used.rank <= rankUpgrade || used.Change == search.Keep) {
+			// A new machine cannot start without its imports, and an image has no Needs that say so.
+			if (g.rank > rankBroken || g.units[0].replaces) && (used.rank <= rankUpgrade || used.Change == search.Keep) {
 				visit(used)
 			}
 		}

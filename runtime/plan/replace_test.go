@@ -105,3 +105,15 @@ func TestMachineThatHandsOverEndsFirst(t *testing.T) {
 		s.expectUpToDate(next)
 	}
 }
+
+// Two machines swap their ports, so both end first. The importer has the earlier name.
+func TestReplacedExporterStartsBeforeItsImporter(t *testing.T) {
+	files := func() plan.Want { return asImages(release("a", 80, 1), "Worker", "Balancer") }
+	s, next := newSite(t, files()), replacing(files(), false, "/front", "/web1")
+	next.First = []string{"/front", "/web1"}
+	p := s.push(next)
+	if settle(s.Harness); s.rollout().State != manager.RolloutDone {
+		t.Errorf("the rollout is %+v:\n%s", s.rollout(), p)
+	}
+	s.expectUpToDate(files())
+}
