@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -30,14 +31,21 @@ func (r release) abortedIn(app api.App) bool {
 	return app.Rollout.Release == r.Number && app.Rollout.State == manager.RolloutAborted
 }
 
-// relapse describes a service that keeps crashing right after the last rollout; "" for none.
+// relapse describes a service that keeps crashing right after the last rollout, or that stays down on a machine which
+// that has created; "" for none.
 func relapse(app api.App) string {
 	const crashes, probation = 3, time.Minute
 	for _, st := range app.Statuses {
 		f := st.Failure
-		if st.Crashes >= crashes && f != nil && f.Operation == lifecycle.Crashed &&
-			f.Time.After(app.Rollout.Began) && f.Time.Sub(app.Rollout.Ended) < probation {
+		if f == nil || f.Operation != lifecycle.Crashed || !f.Time.After(app.Rollout.Began) || f.Time.Sub(app.Rollout.Ended) >= probation {
+			continue
+		}
+		if st.Crashes >= crashes {
 			return fmt.Sprintf("%s crashed %d times: %s", st.Path, st.Crashes, f.Message)
+		}
+		machine, _ := app.Status(model.Parent(st.Path))
+		if app.Graph != nil && app.Graph.Policy(st.Component).Image && f.Next.IsZero() && machine.Since.After(app.Rollout.Began) {
+			return st.Path + " crashed: " + f.Message
 		}
 	}
 	return ""
