@@ -99,17 +99,14 @@ func simulate(s Scene) *result {
 }
 
 // addLosses lists the steps that undeploy something with data. Surge copies have none of their own, and an image has
-// its data in volumes, which the machine that replaces its own gets.
+// its data in volumes, which outlive its machine.
 func (r *result) addLosses() {
 	s, harmless := r.scene, map[string]bool{}
 	for _, st := range s.statuses {
 		harmless[st.Path] = st.Surge
 	}
-	for _, machine := range s.Plan.Machines {
-		harmless[machine] = harmless[machine] || runsImage(s.Old, machine)
-	}
 	for _, step := range s.Plan.Steps {
-		spared := harmless[step.Path] || s.Plan.Surge[step.Path] != ""
+		spared := harmless[step.Path] || s.Plan.Surge[step.Path] != "" || runsImage(s.Old, step.Path)
 		if step.Kind == plan.Undeploy && step.Destroy && !spared && !isStandIn(s.Old, step.Path) {
 			r.Losses = append(r.Losses, api.Loss{Number: shownNumber(s.Plan, step.Number), Path: step.Path})
 			r.Lost = r.Losses[0].Number
