@@ -62,10 +62,13 @@ func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, er
 	for _, one := range v.clouds {
 		list = append(list, one.Volume)
 	}
-	if _, name := g.files(); name != "" && len(list) > 0 {
-		f, _ := g.findOrPlan(ctx) // without a deployment, none is its own
+	if dir, name := g.files(); dir != "" && len(list) > 0 {
+		f, err := g.find()
+		if errors.Is(err, api.ErrNoDeployment) {
+			f, _ = g.planned(ctx) // without valid files, none is its own
+		}
 		for i, one := range list {
-			list[i].Own = f.Domain != "" && one.Deployment == f.Domain
+			list[i].Own = f.Domain != "" && one.Deployment == f.Domain && (name != "" || one.App == f.Name)
 		}
 	}
 	return list, err

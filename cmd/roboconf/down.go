@@ -70,14 +70,10 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 	return errors.Join(disconnect(), leaveVolumes(cmd, s, what, volumes))
 }
 
-// leaveVolumes names or removes the volumes that an earlier deployment in an environment has kept.
+// leaveVolumes names or removes the volumes that an earlier deployment has kept.
 func leaveVolumes(cmd *cobra.Command, s streams, what string, remove bool) error {
 	dir, name := deployment.SplitReference(what)
-	e, err := environment.Read(dir, name)
-	if err != nil || !remove && managerHost(dir, name) != "" { // that host would need the files
-		return nil
-	}
-	if p, err := platforms().ForEnvironment(e.Target); err != nil || p.HostsStay { // their volumes are folders
+	if !mayHaveVolumes(dir, name, remove) {
 		return nil
 	}
 	d, err := connectFiles(cmd, s, dir, name)
@@ -92,6 +88,9 @@ func leaveVolumes(cmd *cobra.Command, s streams, what string, remove bool) error
 		sayVolumes(s, selectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
 		return nil // there was nothing to undeploy, whatever the cloud says
 	}
+	if err != nil && name == "" { // a host without an engine has none
+		return nil
+	}
 	if err != nil || len(all) == 0 {
 		return err
 	}
@@ -100,6 +99,19 @@ func leaveVolumes(cmd *cobra.Command, s streams, what string, remove bool) error
 		names = append(names, v.Name)
 	}
 	return removeVolumes(cmd, s, d.Client, names)
+}
+
+// mayHaveVolumes reports whether leaveVolumes has to look for some.
+func mayHaveVolumes(dir, name string, remove bool) bool {
+	if name == "" {
+		return remove && isApplication(dir)
+	}
+	e, err := environment.Read(dir, name)
+	if err != nil || !remove && managerHost(dir, name) != "" { // that host would need the files
+		return false
+	}
+	p, err := platforms().ForEnvironment(e.Target)
+	return err == nil && !p.HostsStay // the volumes of hosts are folders
 }
 
 // remove removes the application, and says how that went.

@@ -138,4 +138,7 @@ func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
 	p.run("roboconf", "init")
 	p.expect(p.up(), "1  remove /db: ", "4 of 4 started")
 	p.expect(p.get("/log"), "^start\nstart\nstart$")
+
+	p.run("roboconf", "down")
+	p.expect(p.run("roboconf", "down", "--volumes"), "removed .*-data")
 }

@@ -49,6 +49,6 @@ type Volume struct {
 	Folder     string `json:"folder"` // where it is mounted on the machine; not known for a cloud
 	// Cloud is set for a volume of a cloud. Its name is the id that the cloud gave it.
 	Cloud bool `json:"cloud,omitempty"`
-	// Own is set in the list of an environment, if the deployment in that environment has made the volume.
+	// Own is set in the list of an environment or a folder, if its deployment has made the volume.
 	Own bool `json:"own,omitempty"`
 }
