@@ -124,8 +124,9 @@ func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) e
 		return 0, err
 	}
 	replaces := len(c.Diff.Machines) > 0 || s.handovers(c.named, c.Before) != nil
-	if replaces && s.Environment == "" && !w.Back { // what ran before is gone, so it is brought back
-		w.OrBack, c.release.OrBack = true, true
+	// What ran before is gone, so a failed rollout brings it back. A later crash does not: nobody would see the return.
+	if replaces && s.Environment == "" && !w.Back {
+		w.OrBack = true
 	}
 	r, err := s.keepRelease(c, api.CallerOf(ctx).Name)
 	if err != nil {
