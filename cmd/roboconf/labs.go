@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/runtime/api"
@@ -107,6 +108,9 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 		in.Changes = changesIn(dir, name)
 	}
 	in.Build = func(ctx context.Context, progress func(string)) error {
+		if reason := scaffold.Outdated(ctx, d.Source, os.LookupEnv); reason != "" {
+			return errors.New(reason + "; ^K I updates the model")
+		}
 		return buildStep{dir: d.Source, environment: d.Environment, choices: q.Choices, progress: progress}.runSaved(ctx)
 	}
 	in.Push = func(ctx context.Context, progress func(string)) error {
