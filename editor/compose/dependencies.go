@@ -74,12 +74,9 @@ func (c *conversion) readDependencies(s *service) {
 	}
 }
 
-// aliases returns the names of a service besides that of its instance.
+// aliases returns the names of a service. Its own is one of them, so that another number of copies changes no machine.
 func (c *conversion) aliases(s *service) (names []string) {
-	if s.instance != s.Name || s.copies > 1 {
-		names = append(names, s.Name)
-	}
-	names = append(names, s.ContainerName)
+	names = []string{s.Name, s.ContainerName}
 	for _, network := range sortedKeys(s.Networks) {
 		if n := s.Networks[network]; n != nil {
 			names = append(names, n.Aliases...)
@@ -93,9 +90,7 @@ func (c *conversion) aliases(s *service) (names []string) {
 		}
 	}
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
-		return name == "" || name == s.instance && s.copies <= 1
-	})
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" })
 }
 
 // noteNetworks reports what is lost because an application has one network.

@@ -288,12 +288,12 @@ func (c *conversion) convertLifecycle(s *service) {
 		c.refuse(s, "restart", "restart must be no, always, unless-stopped or on-failure, not "+restart)
 		restart = load.RestartNo
 	}
-	if !s.job {
-		s.set(image.KeyRestart, restart)
-		s.set(load.KeyRestartDelay, delay)
-	} else if restart != load.RestartNo {
+	if s.job && restart == image.RestartAlways {
+		restart = load.RestartNo
 		c.note(s.Name, Changed, "restart", "other services wait for its end, so it is a job, which runs once")
 	}
+	s.set(image.KeyRestart, restart)
+	s.set(load.KeyRestartDelay, delay)
 	s.set(image.KeyStopSignal, s.StopSignal)
 	if d := s.StopGracePeriod; d != nil {
 		s.set(load.KeyTimeout+"stop", cmp.Or(duration(d), "1ms"))

@@ -66,7 +66,7 @@ func TestKeysOfAService(t *testing.T) {
 		`entrypoint: ""`:                  "entrypoint = []",
 		`user: "${UID:-1}:${GID}"`:        "user = ${UID:-1}:${GID}",
 		`working_dir: /app, tty: true`:    "workdir = /app\ntty = true\nstdin",
-		`hostname: a, container_name: bc`: "hostname = a\naliases = bc",
+		`hostname: a, container_name: bc`: "hostname = a\naliases = bc, web",
 		`scale: "${FROM_SHELL}"`:          "aliases = web",
 
 		`environment: [A=$TOKEN, B, "C=", 'D=a\b #c', FROM_SHELL]`: "" +
@@ -114,7 +114,7 @@ func TestKeysOfAService(t *testing.T) {
 		`stop_signal: SIGINT`:                                      "stop-signal = SIGINT",
 		`mem_limit: 512m, cpus: 0.1`:                               "option.memory = 536870912\noption.nano-cpus = 100000000",
 		`cap_add: [A, B], extra_hosts: ["b:1.2.3.4", "a:1.2.3.4"]`: "option.cap-add = A,B\noption.extra-hosts = a:1.2.3.4,b:1.2.3.4",
-		`networks: {default: {aliases: [store]}}`:                  "aliases = store",
+		`networks: {default: {aliases: [store]}}`:                  "aliases = store, web",
 		`stop_grace_period: 1m30s`:                                 "timeout.stop = 90s\nrestart = no",
 		`read_only: true, pid: host`:                               "option.readonly-rootfs = true\noption.pid-mode = host",
 		`deploy: {restart_policy: {condition: on-failure, max_attempts: 2, delay: 3s}}`: "" +
@@ -174,7 +174,7 @@ services:
 	wantKeys(t, app, "Web", "start-after = Mail, Queue\nbuild.context.assets = component:Assets\nbuild.after = Assets, Base")
 	wantKeys(t, app, "Migrate", "job = true\nimage = assets\nbuild.after")
 	wantKeys(t, app, "Base", "image = shop-base")
-	wantKeys(t, app, "Queue", "aliases = mq")
+	wantKeys(t, app, "Queue", "aliases = mq, queue")
 	if graph := app.text("graph/main.graph"); !strings.Contains(graph, "imports: Db.ip, Mail.ip (optional), Migrate.ip, Queue.ip;") {
 		t.Errorf("a name is no dependency:\n%s", graph)
 	}
@@ -290,6 +290,7 @@ func TestWhatComposeRefusesIsRefused(t *testing.T) {
 			"compose.yaml:5: service web: healthcheck.start_interval requires",
 		"restart: sometimes":        "compose.yaml:4: service web: restart must be",
 		"volumes: ['data:/data']":   "undefined volume data",
+		"volumes: ['d:/data']":      "compose.yaml:4: service web: d:/data: the name of a volume",
 		"working_dir: app":          "compose.yaml:4: service web: The value of workdir is not valid",
 		"user: a b":                 "compose.yaml:4: service web: The value of user is not valid",
 		"deploy: {no: 1}":           "service web, deploy: additional properties 'no' not allowed",

@@ -44,6 +44,9 @@ func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
 	if !isShort {
 		rest = v.Target + volumeOptions(v)
 	}
+	if v.Source == "" && len(rest) > 2 && rest[1:3] == ":/" { // the library takes it for a drive of Windows
+		c.refuse(s, "volumes", rest+": the name of a volume needs at least two characters")
+	}
 	if !path.IsAbs(rest) && !strings.HasPrefix(rest, "$") {
 		rest = "/" + rest // as the engine reads it
 	}

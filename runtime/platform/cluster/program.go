@@ -124,7 +124,7 @@ func (p *provider) refusals(t *template.Template) (blockers []string) {
 			continue
 		}
 		own := target.For(p.Target, m.Path, m.Component)
-		for _, r := range slices.Concat(volumeRefusals(described, users), settingRefusals(own, described)) {
+		for _, r := range slices.Concat(volumeRefusals(described, users), settingRefusals(path.Base(m.Path), own, described)) {
 			place := cmp.Or(lineOf(t, m.Path, r.key), where(model.DockerImageID), m.Path)
 			if text := fmt.Sprintf("%s: the key %s %s", place, r.key, r.why); !slices.Contains(blockers, text) {
 				blockers = append(blockers, text)
@@ -171,7 +171,7 @@ func volumeRefusals(described map[string]string, users map[string][]string) (lis
 }
 
 // settingRefusals checks the image, the options and the labels of a machine. own is its target.
-func settingRefusals(own, described map[string]string) (list []refusal) {
+func settingRefusals(machine string, own, described map[string]string) (list []refusal) {
 	if IsBuilt(described) && own[registryKey] == "" {
 		list = append(list, refusal{image.KeyBuild, "needs a registry from which the nodes get the image; set " +
 			registryKey + " = REGISTRY/team in the target of the environment"})
@@ -189,7 +189,7 @@ func settingRefusals(own, described map[string]string) (list []refusal) {
 		{image.KeyHostname, model.DockerHostname}, {image.KeyAliases, model.DockerAliases},
 	} {
 		for _, item := range targetkeys.Items(described[name.property]) {
-			if !cluster.IsHostName(item) {
+			if !cluster.IsHostName(item) && (item != machine || name.key != image.KeyAliases) {
 				list = append(list, refusal{name.key, "has " + item + ", which is no host name of at most 63 characters"})
 			}
 		}
