@@ -292,6 +292,8 @@ func addressDetails(i api.Instance) string {
 func conditionDetails(i api.Instance) string {
 	var parts []string
 	switch {
+	case i.Problem == "" && i.Details == "" && i.Crashes > 1:
+		parts = append(parts, fmt.Sprintf("%d crashes", i.Crashes))
 	case i.Problem == "":
 		parts = append(parts, i.Details)
 	case i.Crashes > 1:

@@ -88,3 +88,9 @@ func TestStatusOfStoredStates(t *testing.T) {
 		st.Instances[1].Unknown = false
 	}
 }
+
+func TestAStartedServiceShowsItsCrashes(t *testing.T) {
+	if got := conditionDetails(api.Instance{State: lifecycle.DeployedStarted, Crashes: 4}); got != "4 crashes" {
+		t.Errorf("the details are %q", got)
+	}
+}
