@@ -139,6 +139,14 @@ func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
 	p.expect(p.up(), "1  remove /db: ", "4 of 4 started")
 	p.expect(p.get("/log"), "^start\nstart\nstart$")
 
+	moved := strings.NewReplacer("db", "database", "[data:", "[other:", "  data:", "  other:", "until wget", "exit 1; until wget")
+	p.write("compose.yaml", moved.Replace(ledger))
+	p.run("roboconf", "init")
+	if out, code := p.try("roboconf", "up", "--until", "started"); code != 1 {
+		t.Errorf("with a broken client, up exits with %d:\n%s", code, out)
+	}
+	p.expect(p.get("/log"), "^start$") // no return hides the new volume
+
 	p.run("roboconf", "down")
 	p.expect(p.run("roboconf", "down", "--volumes"), "removed .*-data")
 }

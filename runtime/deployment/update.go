@@ -123,11 +123,7 @@ func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) e
 	if err := s.upgradeAgents(ctx, c); err != nil {
 		return 0, err
 	}
-	replaces := len(c.Diff.Machines) > 0 || s.handovers(c.named, c.Before) != nil
-	// What ran before is gone, so a failed rollout brings it back. A later crash does not: nobody would see the return.
-	if replaces && s.Environment == "" && !w.Back {
-		w.OrBack = true
-	}
+	w.OrBack = w.OrBack || !w.Back && s.returnsUnasked(c)
 	r, err := s.keepRelease(c, api.CallerOf(ctx).Name)
 	if err != nil {
 		return 0, err
