@@ -63,6 +63,7 @@ func (s *site) use(g api.Grant) string {
 func (s *site) restart() {
 	s.Close()
 	s.Open()
+	synctest.Wait() // the manager connects to its broker in the background
 	s.handler = server.Historical(s.Running, s.guard)
 }
 
