@@ -88,7 +88,8 @@ func leaveVolumes(cmd *cobra.Command, s streams, what string, remove bool) error
 		sayVolumes(s, selectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
 		return nil // there was nothing to undeploy, whatever the cloud says
 	}
-	if err != nil && name == "" { // a host without an engine has none
+	if err != nil && name == "" { // no failure, because a host need not have an engine
+		s.say("no volume was removed: %v", err)
 		return nil
 	}
 	if err != nil || len(all) == 0 {
