@@ -4,19 +4,15 @@ package story
 
 import (
 	"cmp"
-	"context"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/e2e/clustertest"
 	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/wait"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -78,7 +74,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	if !strings.Contains(said, "of /store: new") || s.page == "" {
 		t.Fatalf("the push lacks the volume or the address:\n%s", said)
 	}
-	s.awaitStarts(t, f.Hostname, "first")
+	s.checkStarts(t, f.Hostname, "first")
 	if all := f.Workloads(); !strings.Contains(all, frontImage+"@sha256:") {
 		t.Errorf("the pulled image has no digest: %s", all)
 	}
@@ -89,7 +85,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.Edit(t, storeDockerfile, "first", "second")
 	s.Run(t, "its image changed", "push", "--plan")
 	s.apply(t)
-	log := s.awaitStarts(t, f.Hostname, "first", "second")
+	log := s.checkStarts(t, f.Hostname, "first", "second")
 	s.Run(t, "no drift", "drift")
 	s.Run(t, log, "shell", "/store", "--", "cat", "/data/log")
 
@@ -105,18 +101,14 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.awaitLeft(t, domain, 0)
 }
 
-// awaitStarts waits until the front serves the log of the store, with one line for each version, and returns it.
-func (s *story) awaitStarts(t *testing.T, hostname string, versions ...string) (log string) {
+// checkStarts asks the front once for the log of the store, which must have one line for each version. It returns it.
+func (s *story) checkStarts(t *testing.T, hostname string, versions ...string) (log string) {
 	t.Helper()
 	rest := " 1000 /data " + hostname + " sealed-value\n"
 	want := regexp.MustCompile("^" + strings.Join(versions, rest) + rest + "$")
-	wait.Until(t, "the log "+want.String(), func() (err error) {
-		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-		defer cancel()
-		if log, err = s.request(ctx, http.MethodGet, s.page+"log", ""); err == nil && !want.MatchString(log) {
-			err = fmt.Errorf("it has %q", log)
-		}
-		return err
-	})
+	log, err := s.request(t.Context(), http.MethodGet, s.page+"log", "")
+	if err != nil || !want.MatchString(log) {
+		t.Fatalf("the log is %q, not %s: %v", log, want, err)
+	}
 	return log
 }
