@@ -80,7 +80,8 @@ func upCommand(s streams) *cobra.Command {
 			"An existing deployment switches to this broker while its machines keep running.\n" +
 			"\n" +
 			"Exit code: 0 success; 1 the rollout did not finish, not everything is started (--until), or the\n" +
-			"scenario failed (--scenario); 2 the command could not run, also because the application has severe problems.",
+			"scenario failed (--scenario), or the model lacks changes of its project (--until); 2 the command could not run,\n" +
+			"also because the application has severe problems.",
 		Example: "  roboconf up samples/lamp\n  roboconf up --watch samples/hello\n  roboconf up --machines processes samples/lamp\n  roboconf up --until started samples/lamp\n  roboconf up --plan samples/lamp",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

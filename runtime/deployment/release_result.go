@@ -31,8 +31,8 @@ func (r release) abortedIn(app api.App) bool {
 	return app.Rollout.Release == r.Number && app.Rollout.State == manager.RolloutAborted
 }
 
-// relapse describes a service that keeps crashing right after the last rollout, or that stays down on a machine which
-// that has created; "" for none.
+// relapse describes a service that keeps crashing right after the last rollout, or an image that the rollout has
+// deployed and that stays down; "" for none.
 func relapse(app api.App) string {
 	const crashes, probation = 3, time.Minute
 	for _, st := range app.Statuses {
