@@ -27,6 +27,9 @@ const (
 	KeyBuildArg     = "build.arg."
 	KeyBuildSecret  = "build.secret."
 	KeyBuildContext = "build.context."
+	KeyBuildFiles   = "build.files"
+	KeyBuildMirrors = "build.mirrors"
+	KeyBuildBuilder = "build.builder"
 	KeyPlatform     = "platform"
 )
 
@@ -72,6 +75,15 @@ const (
 	RestartAlways = "always"
 	// NoHealth is the value of KeyHealth that turns the check of the image off.
 	NoHealth = "none"
+
+	// The values of KeyBuildFiles: what the ignore file of the Dockerfile leaves, which is the default, or what git sees.
+	FilesDocker = "dockerignore"
+	FilesGit    = "git"
+
+	// The values of KeyBuildBuilder. The first one is the default.
+	BuilderDockerfile = "dockerfile"
+	BuilderRailpack   = "railpack"
+	BuilderPack       = "pack"
 
 	// The values of KeyFile and KeyBuildSecret begin with one of these.
 	FromFile     = "file:"
