@@ -2,6 +2,7 @@ package image
 
 import (
 	"errors"
+	"net/url"
 	"path"
 	"regexp"
 	"slices"
@@ -33,6 +34,7 @@ type Volume struct {
 var (
 	errVolume = errors.New("is not [SOURCE:]FOLDER[:OPTIONS]")
 	errPorts  = errors.New("is not [ADDRESS:]HOST:CONTAINER[/PROTOCOL]")
+	errWeb    = errors.New("is not PORT[/PATH], such as 8000 or 8000/health")
 	// volumeName matches the names that engines accept.
 	volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
 	// volumeOptions are those of the Compose specification (services, volumes, short syntax) and of docker run.
@@ -97,6 +99,20 @@ func ParsePorts(text string) (items []string, err error) {
 		items = append(items, item)
 	}
 	return items, nil
+}
+
+// ParseWeb parses the value of KeyWeb: the port of the container on which the program should serve HTTP, and the path
+// that shows whether it is ready. The path is "/" by default, and may have a query.
+func ParseWeb(text string) (port uint16, path string, err error) {
+	digits, rest, _ := strings.Cut(text, "/")
+	n, err := strconv.ParseUint(digits, 10, 16)
+	if err != nil || n == 0 || strings.ContainsAny(rest, " #") {
+		return 0, "", errWeb
+	}
+	if _, err := url.ParseRequestURI("/" + rest); err != nil {
+		return 0, "", errWeb
+	}
+	return uint16(n), "/" + rest, nil
 }
 
 // cutLast cuts a text at its last colon. after is the whole text if there is none.

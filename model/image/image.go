@@ -57,6 +57,7 @@ const (
 	KeyFileMode            = "file-mode."
 	KeyStartAfter          = "start-after"
 	KeyRestart             = "restart"
+	KeyWeb                 = "web" // see ParseWeb
 )
 
 // The keys of the container.

@@ -38,6 +38,18 @@ func TestParseVolume(t *testing.T) {
 	}
 }
 
+func TestParseWeb(t *testing.T) {
+	for text, want := range map[string]string{
+		"8000": "8000 /", "80/": "80 /", "8000/health?deep=1": "8000 /health?deep=1",
+		"": "", "0": "", "70000": "", "/health": "", "8000:8000": "", "8000/a b": "", "8000/%zz": "", "8000/a\r\n": "",
+	} {
+		port, path, err := ParseWeb(text)
+		if got := fmt.Sprint(port, " ", path); (err == nil) != (want != "") || err == nil && got != want {
+			t.Errorf("%q: %q, %v; want %q", text, got, err, want)
+		}
+	}
+}
+
 func TestItems(t *testing.T) {
 	for text, want := range map[string][]string{
 		"": nil, "a, b ,": {"a", "b"}, `["a,b", "c"]`: {"a,b", "c"}, "[::1]:80:80, 81": {"[::1]:80:80", "81"},
@@ -61,6 +73,9 @@ func FuzzParse(f *testing.F) {
 		}
 		if v, err := ParseVolume(text); err == nil && (!path.IsAbs(v.Target) || (v.Source == "") != (v.Kind == Anonymous)) {
 			t.Errorf("%q gives %s", text, fmt.Sprint(v))
+		}
+		if port, path, err := ParseWeb(text); err == nil && (port == 0 || strings.ContainsAny(path, " \r\n")) {
+			t.Errorf("%q gives %d and %q", text, port, path)
 		}
 		Items(text)
 	})

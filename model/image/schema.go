@@ -37,7 +37,7 @@ func Keys() []properties.Key {
 		key(KeyHealthRetries, properties.Integer(0, 1_000_000)), key(KeyHealthStartPeriod, duration),
 		key(KeyHealthStartInterval, duration),
 		key(KeyFile, source(FromFile, FromVariable, FromText)), key(KeyFileOwner, User), key(KeyFileMode, mode),
-		key(KeyStartAfter, nil), key(KeyVariableFiles, nil),
+		key(KeyStartAfter, nil), key(KeyVariableFiles, nil), key(KeyWeb, web),
 		key(KeyPorts, each(port)), key(KeyVolumes, each(volume)), key(KeyHostname, word), key(KeyAliases, each(word)),
 		key(KeyLabel, nil), key(KeyOption, nil),
 	}
@@ -130,6 +130,13 @@ func mode(value string) (string, *properties.Invalid) {
 func port(value string) (string, *properties.Invalid) {
 	if _, err := ParsePorts(value); err != nil {
 		return invalid(diag.Say("%s is not [ADDRESS:]HOST:CONTAINER[/PROTOCOL], such as 8080:80", value))
+	}
+	return value, nil
+}
+
+func web(value string) (string, *properties.Invalid) {
+	if _, _, err := ParseWeb(value); err != nil {
+		return invalid(diag.Say("write a port, which a path may follow, such as 8000 or 8000/health"))
 	}
 	return value, nil
 }
