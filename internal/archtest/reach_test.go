@@ -161,6 +161,7 @@ var mayReach = []importRule{
 		model/source model/diag internal/i18n github.com/rivo/uniseg`},
 	{"internal/filelock", leaf, ""},
 	{"internal/freeport", leaf, ""},
+	{"internal/gitfiles", "it lists files for models, builds and watchers", "model/source model/textfile"},
 	{"internal/golden", leaf, ""},
 	{"internal/heap", leaf, ""},
 	{"internal/i18n", "every program with texts for users imports it", "model/source model/diag"},

@@ -1,0 +1,73 @@
+package gitfiles
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+func hasRepository(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, ".git"))
+	return err == nil
+}
+
+// repositoryOf returns the nearest folder with .git at or above an absolute dir; "" for none.
+func repositoryOf(dir string) string {
+	for !hasRepository(dir) {
+		if filepath.Dir(dir) == dir {
+			return ""
+		}
+		dir = filepath.Dir(dir)
+	}
+	return dir
+}
+
+// askGit returns the tracked names below a folder, and the untracked ones that are not ignored. The name of a nested
+// repository ends with a slash. known is false if git is not installed or has nothing to say about the folder.
+func askGit(ctx context.Context, dir string) (names []string, known bool, err error) {
+	top := repositoryOf(dir)
+	if top == "" {
+		return nil, false, nil
+	}
+	var message bytes.Buffer
+	list := git(ctx, dir, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	list.Stderr = &message
+	out, err := list.Output()
+	if ctx.Err() != nil {
+		return nil, false, ctx.Err()
+	}
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		// Only the index says which of the ignored files are tracked, so a guess could drop some.
+		if _, err := os.Stat(filepath.Join(top, ".git", "index")); err == nil {
+			return nil, false, fmt.Errorf("git cannot list the files of %s: %s", dir, bytes.TrimSpace(message.Bytes()))
+		}
+	}
+	if err != nil {
+		return nil, false, nil
+	}
+	// "./" is the folder of a submodule that is not checked out.
+	names = slices.DeleteFunc(strings.Split(string(out), "\x00"), func(s string) bool { return s == "" || s == "./" })
+	if len(names) == 0 && dir != top && git(ctx, dir, "check-ignore", "-q", ".").Run() == nil {
+		return nil, false, nil
+	}
+	return names, true, nil
+}
+
+// git returns a command that starts no program of the repository's configuration. core.fsmonitor may name one, and so
+// may the transport with which a partial clone fetches what it lacks (git-config(1)).
+func git(ctx context.Context, dir string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "git", append([]string{"-C", dir, "-c", "core.fsmonitor=false"}, args...)...)
+	// In a hook of git, these variables name the repository of the hook (githooks(5)).
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return slices.Contains([]string{"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_COMMON_DIR"}, name)
+	})
+	cmd.Env = append(cmd.Env, "GIT_ALLOW_PROTOCOL=", "GIT_OPTIONAL_LOCKS=0")
+	return cmd
+}

@@ -1,0 +1,69 @@
+package gitfiles
+
+import (
+	"fmt"
+	"strings"
+)
+
+// The limits of one source. They are twice what the tests of speed use.
+const (
+	MaxFiles = 100_000
+	MaxBytes = 2 << 30
+)
+
+// LimitError is the error for a source above MaxFiles or MaxBytes.
+type LimitError struct {
+	Dir     string
+	BySize  bool   // MaxBytes is exceeded, not MaxFiles
+	Largest string // the folder, with a slash at its end, or the file that has the largest share
+	Share   int64  // its files, or its bytes
+}
+
+func (e *LimitError) Error() string {
+	limit, share := fmt.Sprintf("%d files", MaxFiles), fmt.Sprint(e.Share)
+	if e.BySize {
+		limit, share = fmt.Sprintf("%d GiB", MaxBytes>>30), fmt.Sprintf("%d MiB", e.Share>>20)
+	}
+	return fmt.Sprintf("%s has more than %s, and %s has %s of them; list what the program does not need in %s",
+		e.Dir, limit, e.Largest, share, IgnoreFile)
+}
+
+func checkLimits(dir string, files []File) error {
+	var size int64
+	for _, f := range files {
+		size += f.Info.Size()
+	}
+	if len(files) <= MaxFiles && size <= MaxBytes {
+		return nil
+	}
+	e := &LimitError{Dir: dir, BySize: len(files) <= MaxFiles}
+	// It descends as long as one entry has nearly all of its folder, to name web/node_modules/ and not web/.
+	for {
+		shares := map[string]int64{}
+		var largest string
+		for _, f := range files {
+			rest, below := strings.CutPrefix(f.Name, e.Largest)
+			if !below {
+				continue
+			}
+			entry := f.Name
+			if end := strings.IndexByte(rest, '/'); end >= 0 {
+				entry = f.Name[:len(e.Largest)+end+1]
+			}
+			if e.BySize {
+				shares[entry] += f.Info.Size()
+			} else {
+				shares[entry]++
+			}
+			if largest == "" || shares[entry] > shares[largest] {
+				largest = entry
+			}
+		}
+		if shares[largest] < e.Share*9/10 {
+			return e
+		}
+		if e.Largest, e.Share = largest, shares[largest]; !strings.HasSuffix(largest, "/") {
+			return e
+		}
+	}
+}
