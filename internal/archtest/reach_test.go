@@ -125,6 +125,9 @@ var mayReach = []importRule{
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/compose", "it reads another format, which only new projects need", language + yaml + `
 		internal/javaprops`},
+	{"editor/detect/...", "a language only reads the files that it is given", language + `
+		editor/detect/... internal/golden internal/shellword github.com/rogpeppe/go-internal
+		github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 golang.org/x/mod go.yaml.in/yaml/v4`},
 	{"editor/filesearch", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/langquery", noScreen, language},
 	{"editor/lsp/...", "the language server does not know the terminal", language + `

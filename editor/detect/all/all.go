@@ -1,0 +1,26 @@
+// Package all lists the languages that are recognised.
+package all
+
+import (
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// Languages returns the languages in the order in which they are tried. Node comes after those that use it for their
+// assets, and those without a manifest come last.
+func Languages() []detect.Language {
+	return []detect.Language{
+		// php
+
+		// ruby
+
+		// python
+
+		// golang
+
+		// java
+
+		// node
+
+		// weak: php files, static pages, programs without a manifest
+	}
+}

@@ -1,0 +1,162 @@
+// Package detect describes how a project without a Dockerfile is built and started.
+//
+// A Language reads the files of a Project and returns a Description. It reads no clock, network or variable, so the same
+// files give the same Dockerfile. Each language is a package below this one; package all lists them.
+package detect
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Language recognises the projects of one language.
+type Language struct {
+	// Name is its name in messages.
+	Name string
+	// Manifests are patterns of the files at the root that mark such a project. The first one that matches is named to users.
+	Manifests []string
+	// Programs are those of a Procfile line that belong to the language. They decide between several manifests.
+	Programs []string
+	// Weak is set if its manifests are only source files, which projects of other languages have too.
+	Weak bool
+	// Describe reads a project. It reports what is wrong with Project.Fail, and may then return nil.
+	Describe func(p *Project) *Description
+}
+
+// Description says how a project is built and started.
+type Description struct {
+	// Summary has the language with its version, then the tools and the framework: "Python 3.13", "uv", "Django".
+	Summary []string
+	// Stages are those of the Dockerfile. The last one is the image: its folder is AppDir, and its user is AppUser.
+	Stages []Stage
+	// Installs reports whether the build installs libraries or compiles, so that the source alone would not run.
+	Installs bool
+
+	// Start is the line of a shell that starts the program, with $PORT for its port; "" if it is not known. A Procfile
+	// or the user's choice replaces it.
+	Start string
+	// Worker is set if that program serves no HTTP.
+	Worker bool
+	// Port is the value of PORT; 0 for DefaultPort.
+	Port uint16
+	// Release is a line that runs to its end before the program starts, such as a migration. A Procfile replaces it.
+	Release string
+	// Env has variables for all processes that are no part of the image.
+	Env map[string]string
+
+	// Needs are the services that its drivers suggest.
+	Needs []Need
+	// Variables has the variables that the framework reads for a service, besides or in place of the usual ones. Their
+	// values have the placeholders of Service.
+	Variables map[Service]map[string]string
+	// Data are the files in which the program keeps data, and such folders with a final slash. They move to a volume.
+	Data []string
+}
+
+// DefaultPort is the port of a program whose language has no usual one.
+const DefaultPort = 8080
+
+// Choices are what the user said about a project.
+type Choices struct {
+	// Manifest is the file whose language is meant; "" to look for one.
+	Manifest string
+	// App names one of several programs, see Project.ChooseApp.
+	App string
+	// Start is the command of the web process.
+	Start string
+}
+
+// ErrNoProgram is the error for a folder that no language recognises.
+var ErrNoProgram = errors.New("no program was found")
+
+// NoStartError is the error for a project that has a language, but no known command.
+type NoStartError struct{ Language, Manifest string }
+
+func (e *NoStartError) Error() string {
+	return fmt.Sprintf("%s makes this a %s project, but nothing says how it starts", e.Manifest, e.Language)
+}
+
+// Describe returns the description of a project by the first of the languages that fits.
+func Describe(languages []Language, p *Project) (*Description, error) {
+	l, err := p.choose(languages)
+	if err != nil {
+		return nil, err
+	}
+	d := l.Describe(p)
+	if p.err != nil {
+		return nil, p.err
+	}
+	if p.App != "" && p.Apps == nil {
+		return nil, fmt.Errorf("--app %s: this %s project has only one program; leave it out", p.App, l.Name)
+	}
+	if d.Start = cmp.Or(p.Start, p.Processes[WebProcess], d.Start); d.Start == "" && len(p.Processes) == 0 {
+		return nil, &NoStartError{l.Name, p.Manifest}
+	}
+	if len(p.Processes) > 0 || p.Start != "" {
+		d.Release, d.Worker = releaseOf(p, d), p.Start == "" && p.Processes[WebProcess] == ""
+	}
+	d.Port = cmp.Or(d.Port, DefaultPort)
+	p.readAppJSON(d)
+	p.findData(d)
+	if p.err == nil {
+		_, p.err = d.Dockerfile()
+	}
+	return d, p.err
+}
+
+// releaseOf returns the release command of a project whose user named its processes.
+func releaseOf(p *Project, d *Description) string {
+	if len(p.Processes) == 0 {
+		return d.Release
+	}
+	line := p.Processes[ReleaseProcess]
+	if line == "" && d.Release != "" && !strings.Contains(p.Text(procfile), "migrate") {
+		p.Note(Place{File: procfile}, "nothing runs the migrations; for that, add the line: release: %s", d.Release)
+	}
+	return line
+}
+
+// choose returns the language of a project, and sets its Manifest.
+func (p *Project) choose(languages []Language) (Language, error) {
+	type match struct {
+		Language
+		manifest string
+	}
+	var found []match
+	for _, l := range languages {
+		for _, pattern := range l.Manifests {
+			if chosen, _ := path.Match(pattern, p.Manifest); chosen && p.Has(p.Manifest) {
+				return l, p.err
+			}
+		}
+		if names := p.Glob(l.Manifests...); len(names) > 0 {
+			found = append(found, match{l, names[0]})
+		}
+	}
+	switch {
+	case p.err != nil:
+		return Language{}, p.err
+	case p.Manifest != "" && !p.Has(p.Manifest):
+		return Language{}, fmt.Errorf("%s does not exist, or git ignores it", p.Manifest)
+	case p.Manifest != "" && p.Manifest != procfile:
+		return Language{}, fmt.Errorf("%s is no Compose file, Dockerfile, Procfile or manifest of a known language", p.Manifest)
+	case len(found) == 0:
+		return Language{}, ErrNoProgram
+	}
+	words := strings.Fields(cmp.Or(p.Start, p.Processes[WebProcess], p.Text(procfile)))
+	at := max(0, slices.IndexFunc(found, func(m match) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(m.Programs, path.Base(word)) })
+	}))
+	p.Manifest = found[at].manifest
+	for _, other := range found {
+		if other.Name != found[at].Name && !other.Weak {
+			p.Note(Place{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
+				"if it is %s: roboconf init --from %s", found[at].Name, other.Name, other.manifest)
+		}
+	}
+	return found[at].Language, nil
+}

@@ -1,0 +1,114 @@
+// Package detecttest tests a language against the projects in its testdata.
+package detecttest
+
+import (
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+	"unicode/utf16"
+
+	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/internal/golden"
+)
+
+// Run describes each project testdata/NAME.txtar, and compares the result with testdata/NAME.golden. The project must
+// give the same Dockerfile when its files are saved with CRLF and a byte order mark, or as UTF-16. Lines "app: NAME" and
+// "start: COMMAND" in the comment of the archive are the user's choices.
+func Run(t *testing.T, languages ...detect.Language) {
+	files, _ := filepath.Glob("testdata/*.txtar")
+	if len(files) == 0 {
+		t.Fatal("testdata has no project")
+	}
+	for _, file := range files {
+		name := strings.TrimSuffix(filepath.Base(file), ".txtar")
+		t.Run(name, func(t *testing.T) {
+			archive, err := txtar.ParseFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			dockerfile, rest := describe(languages, archive, func(text string) []byte { return []byte(text) })
+			golden.Equal(t, name+".golden", []byte(dockerfile+rest))
+			for form, save := range map[string]func(string) []byte{"CRLF and a mark": asWindows, "UTF-16": asUTF16} {
+				if got, rest := describe(languages, archive, save); got != dockerfile {
+					t.Errorf("with %s, the result is:\n%s%s", form, got, rest)
+				}
+			}
+		})
+	}
+}
+
+// Fuzz replaces each file of the projects in testdata by any text. Nothing may panic.
+func Fuzz(f *testing.F, languages ...detect.Language) {
+	files, _ := filepath.Glob("testdata/*.txtar")
+	var archives []*txtar.Archive
+	for n, file := range files {
+		archive, err := txtar.ParseFile(file)
+		if err != nil {
+			f.Fatal(err)
+		}
+		if archives = append(archives, archive); len(archive.Files) > 0 {
+			f.Add(uint(n), uint(0), archive.Files[0].Data)
+		}
+	}
+	f.Fuzz(func(t *testing.T, project, file uint, data []byte) {
+		archive := *archives[project%uint(len(archives))]
+		if archive.Files = slices.Clone(archive.Files); len(archive.Files) > 0 {
+			archive.Files[file%uint(len(archive.Files))].Data = data
+		}
+		if dockerfile, rest := describe(languages, &archive, func(text string) []byte { return []byte(text) }); dockerfile+rest == "" {
+			t.Error("there is neither a Dockerfile nor an error")
+		}
+	})
+}
+
+func asWindows(text string) []byte { return []byte("\uFEFF" + strings.ReplaceAll(text, "\n", "\r\n")) }
+
+func asUTF16(text string) (data []byte) {
+	for _, unit := range utf16.Encode([]rune(string(asWindows(text)))) {
+		data = append(data, byte(unit), byte(unit>>8))
+	}
+	return data
+}
+
+// describe returns the Dockerfile of a project, and the rest of its description or its error.
+func describe(languages []detect.Language, archive *txtar.Archive, save func(string) []byte) (dockerfile, rest string) {
+	fsys := fstest.MapFS{}
+	for _, f := range archive.Files {
+		fsys[f.Name] = &fstest.MapFile{Data: save(string(f.Data))}
+	}
+	var choices detect.Choices
+	for line := range strings.SplitSeq(string(archive.Comment), "\n") {
+		switch key, value, _ := strings.Cut(line, ": "); key {
+		case "app":
+			choices.App = value
+		case "start":
+			choices.Start = value
+		}
+	}
+	p := detect.NewProject(fsys, slices.Sorted(maps.Keys(fsys)), choices)
+	d, err := detect.Describe(languages, p)
+	if err != nil {
+		return "", fmt.Sprintln("error:", err)
+	}
+	dockerfile, _ = d.Dockerfile() // Describe has checked it
+	rest = fmt.Sprintln("----\ninstalls:", d.Installs)
+	if d.Release != "" {
+		rest += fmt.Sprintln("release:", d.Release)
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.Env)) {
+		rest += fmt.Sprintf("env: %s=%s\n", name, d.Env[name])
+	}
+	for _, n := range d.Needs {
+		rest += fmt.Sprintf("%s: %s needs %s %v\n", n.At, n.Driver, n.Service, d.Variables[n.Service])
+	}
+	for _, f := range p.Findings {
+		rest += fmt.Sprintf("%s: %s\n", f.At, f.Text)
+	}
+	return dockerfile, rest
+}

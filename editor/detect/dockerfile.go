@@ -1,0 +1,205 @@
+package detect
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/roboconf/workbench/internal/shellword"
+)
+
+// Every image has the project in AppDir, and runs as AppUser.
+const (
+	AppDir  = "/app"
+	AppUser = "app"
+)
+
+// Stage is a stage of a Dockerfile.
+type Stage struct {
+	// From is an official image that is based on Debian or Ubuntu, or the Name of an earlier stage.
+	From, Name string
+	// Fallback has the packages of Debian 12 that replace the image where no registry answers, the runtime first. It is
+	// empty but not nil for plain Debian, and nil for an earlier stage.
+	Fallback []string
+	Steps    []Step
+}
+
+// Step is zero or more instructions. The functions that return one keep the texts of a project from becoming syntax.
+type Step struct{ lines []string }
+
+func instruction(format string, args ...any) Step {
+	return Step{[]string{fmt.Sprintf(format, args...)}}
+}
+
+// Steps joins steps.
+func Steps(steps ...Step) (all Step) {
+	for _, s := range steps {
+		all.lines = append(all.lines, s.lines...)
+	}
+	return all
+}
+
+// If returns steps only under a condition.
+func If(condition bool, steps ...Step) Step {
+	if !condition {
+		return Step{}
+	}
+	return Steps(steps...)
+}
+
+// Line returns a line of a shell. Each %s of the format takes one word, which is quoted. The format must have no text of
+// the project.
+func Line(format string, words ...string) string {
+	var line strings.Builder
+	for _, word := range words {
+		var before string
+		before, format, _ = strings.Cut(format, "%s")
+		line.WriteString(before + shellword.Join(word))
+	}
+	return line.String() + format
+}
+
+// Run runs lines of a shell, one after the other. Texts of the project get into them by Line.
+func Run(lines ...string) Step { return RunCached("", lines...) }
+
+// RunCached is Run with a folder that the builder keeps between builds, and that any user can write.
+func RunCached(cache string, lines ...string) Step {
+	lines = slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return line == "" })
+	if len(lines) == 0 {
+		return Step{}
+	}
+	if cache != "" {
+		lines[0] = "--mount=type=cache,target=" + cache + ",mode=0777 " + lines[0]
+	}
+	if one := instruction("RUN %s", strings.Join(lines, " && ")); len(one.lines[0]) <= 100 || len(lines) == 1 {
+		return one
+	}
+	var s Step
+	for _, line := range lines {
+		s.lines = append(s.lines, " && "+line+` \`)
+	}
+	s.lines[0], s.lines[len(lines)-1] = "RUN "+lines[0]+` \`, " && "+lines[len(lines)-1]
+	return s
+}
+
+// Apt installs Debian packages, as root.
+func Apt(names ...string) Step {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return If(len(names) > 0, Run("apt-get update", "apt-get install -y --no-install-recommends "+shellword.Join(names...),
+		"rm -rf /var/lib/apt/lists/*"))
+}
+
+// AsAppUser creates AppUser, who owns a home and AppDir. The steps after it run there, as that user.
+func AsAppUser() Step {
+	return Steps(Run(Line("useradd --create-home %s", AppUser), Line("install -d -o %s -g %s %s", AppUser, AppUser, AppDir)),
+		instruction("WORKDIR %s", AppDir), instruction("USER %s", AppUser))
+}
+
+// Workdir changes the folder of the following steps, and of the program.
+func Workdir(dir string) Step { return instruction("WORKDIR %s", quoted(dir)) }
+
+// Comment explains the next step.
+func Comment(text string) Step { return instruction("# %s", text) }
+
+// Env sets variables of the image. It takes names and values in turn.
+func Env(pairs ...string) Step {
+	line := "ENV"
+	for pair := range slices.Chunk(pairs, 2) {
+		line += " " + pair[0] + "=" + quoted(pair[1])
+	}
+	return If(len(pairs) > 0, instruction("%s", line))
+}
+
+// Path puts folders first into PATH.
+func Path(dirs ...string) Step {
+	return instruction("ENV PATH=%s:$PATH", quoted(strings.Join(dirs, ":")))
+}
+
+var plainWord = regexp.MustCompile(`^[\w./@+][\w./@+:,=-]*$`)
+
+// quoted returns a text as a word of ENV or WORKDIR (Dockerfile reference, "Environment replacement").
+func quoted(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`).Replace(text) + `"`
+}
+
+// Copy copies files or folders of the project for AppUser. The last path is the destination.
+func Copy(paths ...string) Step { return CopyFrom("", paths...) }
+
+// wildcards escapes what COPY takes for a pattern (Dockerfile reference, "Pattern matching").
+var wildcards = strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]")
+
+// CopyFrom is Copy from an earlier stage.
+func CopyFrom(stage string, paths ...string) Step {
+	flags, words := "--chown="+AppUser+":"+AppUser, strings.Join(paths, " ")
+	if stage != "" {
+		flags = "--from=" + stage + " " + flags
+	}
+	if slices.ContainsFunc(paths, func(name string) bool { return !plainWord.MatchString(name) }) {
+		paths = slices.Clone(paths)
+		for n, name := range paths {
+			if n < len(paths)-1 {
+				name = wildcards.Replace(name)
+			}
+			paths[n] = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `'`, `\'`, `$`, `\$`).Replace(name)
+		}
+		words = array(paths)
+	}
+	return If(len(paths) > 1, instruction("COPY %s %s", flags, words))
+}
+
+// array returns words as a JSON array.
+func array(words []string) string {
+	items := make([]string, len(words))
+	for n, word := range words {
+		var item strings.Builder
+		e := json.NewEncoder(&item)
+		e.SetEscapeHTML(false)
+		_ = e.Encode(word) // a string has a JSON form
+		items[n] = strings.TrimSpace(item.String())
+	}
+	return "[" + strings.Join(items, ", ") + "]"
+}
+
+// compound matches a line that exec cannot run: one with several commands, or with an assignment first.
+var compound = regexp.MustCompile("[&|;()`\n]|^\\w+=|^(exec|cd|if|for|while|source|\\.) ")
+
+// Command returns the words that run a line. A single command replaces its shell, so that it gets the signal to stop.
+func Command(line string) []string {
+	words := strings.Fields(line)
+	if !slices.ContainsFunc(words, func(word string) bool { return shellword.Join(word) != word }) && !compound.MatchString(line) {
+		return words
+	}
+	if !compound.MatchString(line) {
+		line = "exec " + line
+	}
+	return []string{"bash", "-c", line}
+}
+
+// Dockerfile returns the text of the Dockerfile.
+func (d *Description) Dockerfile() (string, error) {
+	lines := []string{"# " + strings.Join(d.Summary, ", ") + ". Written by roboconf, which keeps your edits."}
+	for _, s := range d.Stages {
+		if lines = append(lines, ""); s.Fallback != nil {
+			lines = append(lines, strings.TrimSpace("# fallback: "+strings.Join(s.Fallback, " ")))
+		}
+		if lines = append(lines, "FROM "+s.From); s.Name != "" {
+			lines[len(lines)-1] += " AS " + s.Name
+		}
+		lines = append(lines, Steps(s.Steps...).lines...)
+	}
+	lines = append(lines, Steps(d.keepData(),
+		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
+		If(d.Start != "", instruction("CMD %s", array(Command(d.Start))))).lines...)
+	for _, line := range lines {
+		if strings.ContainsFunc(line, unicode.IsControl) {
+			return "", fmt.Errorf("a name in the project has a line break or a control character, which a Dockerfile cannot hold: %q", line)
+		}
+	}
+	return strings.Join(lines, "\n") + "\n", nil
+}

@@ -1,0 +1,104 @@
+package detect
+
+import (
+	"encoding/json"
+	"encoding/xml"
+	"errors"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pelletier/go-toml/v2"
+
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// JSON decodes a file into a pointer. It returns false if the file is missing, or broken, which is a failure. Comments
+// are skipped, and a value of an unexpected type is left out.
+func (p *Project) JSON(name string, into any) bool {
+	text := withoutComments(p.Text(name))
+	err := json.Unmarshal([]byte(text), into)
+	if wrong, is := errors.AsType[*json.UnmarshalTypeError](err); is && wrong.Field != "" || err == nil {
+		return true
+	}
+	if syntax, is := errors.AsType[*json.SyntaxError](err); is && p.Has(name) {
+		p.Fail(placeOf(name, text, int(syntax.Offset)-1), "this is not valid JSON: %v", err)
+	} else if p.Has(name) {
+		p.Fail(Place{File: name}, "this is no JSON object")
+	}
+	return false
+}
+
+var stringOrComment = regexp.MustCompile(`(?s)"(?:[^"\\\n]|\\.)*"|//[^\n]*|/\*.*?\*/`)
+
+// withoutComments removes the comments of JSON, and keeps its lines.
+func withoutComments(text string) string {
+	return stringOrComment.ReplaceAllStringFunc(text, func(match string) string {
+		if match[0] == '"' {
+			return match
+		}
+		return strings.Repeat("\n", strings.Count(match, "\n"))
+	})
+}
+
+// TOML decodes a file into a pointer. It returns false if the file is missing, or broken, which is a failure.
+func (p *Project) TOML(name string, into any) bool {
+	err := toml.Unmarshal([]byte(p.Text(name)), into)
+	if err != nil {
+		at := Place{File: name}
+		if placed, is := errors.AsType[*toml.DecodeError](err); is {
+			at.Line, _ = placed.Position()
+		}
+		p.Fail(at, "this is not valid TOML: %s", strings.TrimPrefix(err.Error(), "toml: "))
+	}
+	return err == nil && p.Has(name)
+}
+
+// XML decodes a file into a pointer. It returns false if the file is missing, or broken, which is a failure.
+func (p *Project) XML(name string, into any) bool {
+	d := xml.NewDecoder(strings.NewReader(p.Text(name)))
+	d.Entity = xml.HTMLEntity
+	d.CharsetReader = func(_ string, decoded io.Reader) (io.Reader, error) { return decoded, nil }
+	err := d.Decode(into)
+	if syntax, is := errors.AsType[*xml.SyntaxError](err); is {
+		p.Fail(Place{name, syntax.Line}, "this is not valid XML: %s", syntax.Msg)
+	} else if err != nil && p.Has(name) {
+		p.Fail(Place{File: name}, "this is not valid XML: %v", err)
+	}
+	return err == nil
+}
+
+// WarnUnlessUTF8 adds a finding if a file is saved in an encoding that a tool of the build cannot read.
+func (p *Project) WarnUnlessUTF8(name, tool string) {
+	if _, form, err := textfile.Read(p.fsys, name); err == nil && p.Has(name) && form.Encoding != textfile.UTF8 {
+		p.Warn(Place{File: name}, "it is saved as %s, which %s cannot read; save it as UTF-8", form.Encoding, tool)
+	}
+}
+
+// Declared returns the version of a runtime that the project declares outside of its manifest; "" for none. It is the
+// first word of the first of the files, such as .nvmrc, or else the entry of one of the tools in the file of asdf or mise.
+func (p *Project) Declared(files []string, tools ...string) (string, Place) {
+	for _, name := range append(slices.Clone(files), ".tool-versions") {
+		for n, line := range strings.Split(p.Text(name), "\n") {
+			line, _, _ = strings.Cut(line, "#")
+			words := strings.Fields(line)
+			switch {
+			case name != ".tool-versions" && len(words) > 0:
+				return strings.Trim(words[0], `"'`), Place{name, n + 1}
+			case len(words) > 1 && slices.Contains(tools, words[0]):
+				return words[1], Place{name, n + 1}
+			}
+		}
+	}
+	for _, name := range []string{"mise.toml", ".mise.toml"} {
+		var mise struct{ Tools map[string]any } // a value is a text, a list or a table
+		p.TOML(name, &mise)
+		for _, tool := range tools {
+			if version, is := mise.Tools[tool].(string); is {
+				return version, p.Find(name, tool)
+			}
+		}
+	}
+	return "", Place{}
+}

@@ -1,0 +1,248 @@
+package detect
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sorting"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// The processes of a Procfile with a meaning of their own.
+const (
+	WebProcess     = "web"
+	ReleaseProcess = "release"
+)
+
+const procfile = packages.Procfile
+
+// Project reads the files that a build will get, and collects findings. After a failure its methods go on, and return
+// empty values.
+type Project struct {
+	Choices
+	// Files are sorted, and have slashes.
+	Files []string
+	// Processes has the commands of the Procfile by their names.
+	Processes map[string]string
+	// Findings are in the order in which they were made.
+	Findings []Finding
+	// Apps are the programs among which ChooseApp chose.
+	Apps []string
+
+	fsys  fs.FS
+	texts map[string]string
+	code  []string // the files that Search reads; nil until it is called
+	err   error
+}
+
+// Place is a line of a file of the project.
+type Place struct {
+	File string
+	Line int // from 1; 0 for the whole file
+}
+
+// String returns FILE:LINE.
+func (p Place) String() string {
+	if p.Line == 0 {
+		return p.File
+	}
+	return fmt.Sprintf("%s:%d", p.File, p.Line)
+}
+
+// Finding is something that was assumed or left out, with its fix.
+type Finding struct {
+	At   Place
+	Text string
+	// Urgent is set if the program will hardly work until the user acts.
+	Urgent bool
+}
+
+// NewProject returns a project with these files of a folder.
+func NewProject(fsys fs.FS, files []string, c Choices) *Project {
+	p := &Project{Choices: c, Files: files, Processes: map[string]string{}, fsys: fsys, texts: map[string]string{}}
+	for _, e := range packages.ParseProcfile(p.Text(procfile)) {
+		if e.Name != "" {
+			p.Processes[e.Name] = e.Command
+		}
+	}
+	return p
+}
+
+// Has reports whether the project has a file.
+func (p *Project) Has(name string) bool {
+	_, has := slices.BinarySearch(p.Files, name)
+	return has
+}
+
+// HasDir reports whether the project has a file below a folder.
+func (p *Project) HasDir(dir string) bool {
+	at, _ := slices.BinarySearch(p.Files, dir+"/")
+	return at < len(p.Files) && strings.HasPrefix(p.Files[at], dir+"/")
+}
+
+// First returns the first of some files that the project has; "" for none.
+func (p *Project) First(names ...string) string {
+	if at := slices.IndexFunc(names, p.Has); at >= 0 {
+		return names[at]
+	}
+	return ""
+}
+
+// Glob returns the files that match patterns of path.Match, in the order of the patterns.
+func (p *Project) Glob(patterns ...string) (names []string) {
+	for _, pattern := range patterns {
+		prefix, depth := pattern[:strings.IndexAny(pattern+"*", `*?[\`)], strings.Count(pattern, "/")
+		at, _ := slices.BinarySearch(p.Files, prefix)
+		for _, name := range p.Files[at:] {
+			if !strings.HasPrefix(name, prefix) {
+				break
+			}
+			if strings.Count(name, "/") == depth {
+				if matches, _ := path.Match(pattern, name); matches { // a malformed pattern matches nothing
+					names = append(names, name)
+				}
+			}
+		}
+	}
+	return names
+}
+
+// Text returns a file as UTF-8 with LF and without a byte order mark; "" if the project does not have it.
+func (p *Project) Text(name string) string {
+	text, err := p.read(name)
+	if err != nil {
+		p.Fail(Place{File: name}, "%v", err)
+	}
+	return text
+}
+
+func (p *Project) read(name string) (string, error) {
+	if text, known := p.texts[name]; known || !p.Has(name) {
+		return text, nil
+	}
+	text, form, err := textfile.Read(p.fsys, name)
+	if failed, is := errors.AsType[*fs.PathError](err); is {
+		err = failed.Err
+	}
+	if err = cmp.Or(err, form.Err()); err != nil {
+		return "", err
+	}
+	p.texts[name] = strings.TrimPrefix(strings.ReplaceAll(textfile.EndLines(text), "\r\n", "\n"), "\uFEFF")
+	return p.texts[name], nil
+}
+
+// Find returns the first line of a file that has a text; the whole file if there is none.
+func (p *Project) Find(name, text string) Place {
+	return placeOf(name, p.Text(name), strings.Index(p.Text(name), text))
+}
+
+func placeOf(name, text string, offset int) Place {
+	if offset < 0 {
+		return Place{File: name}
+	}
+	return Place{name, 1 + strings.Count(text[:min(offset, len(text))], "\n")}
+}
+
+// Match is a match of Search.
+type Match struct {
+	At Place
+	// Groups has the whole match, then its groups.
+	Groups []string
+}
+
+// Search reads at most this many files, each of at most this size, so that a large project takes no longer.
+const mostSearched, largestSearched = 600, 256 << 10
+
+var (
+	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env\.\w+$`)
+	// otherCode matches tests, examples and the code of others.
+	otherCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
+		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|lock\.`)
+)
+
+// Search returns the matches in the program's own code and settings, in the files whose names end with one of the
+// suffixes, or in all of them. Files nearer to the root come first.
+func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []Match) {
+	for _, name := range p.codeFiles() {
+		if len(suffixes) > 0 && !slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(name, s) }) {
+			continue
+		}
+		text, _ := p.read(name) // the build may not need it
+		for _, at := range pattern.FindAllStringSubmatchIndex(text, 100) {
+			m := Match{At: placeOf(name, text, at[0])}
+			for n := 0; n < len(at); n += 2 {
+				m.Groups = append(m.Groups, text[max(at[n], 0):max(at[n+1], 0)])
+			}
+			matches = append(matches, m)
+		}
+	}
+	return matches
+}
+
+func (p *Project) codeFiles() []string {
+	if p.code != nil {
+		return p.code
+	}
+	names := slices.Clone(p.Files)
+	sorting.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
+	p.code = []string{}
+	for _, name := range names {
+		if len(p.code) == mostSearched {
+			break
+		}
+		if !codeFile.MatchString(path.Base(name)) || otherCode.MatchString(name) {
+			continue
+		}
+		if info, err := fs.Stat(p.fsys, name); err == nil && info.Size() <= largestSearched {
+			p.code = append(p.code, name)
+		}
+	}
+	return p.code
+}
+
+// Note adds a finding about something that was assumed or left out.
+func (p *Project) Note(at Place, format string, args ...any) {
+	p.add(Finding{at, fmt.Sprintf(format, args...), false})
+}
+
+// Warn adds a finding on which the user must act.
+func (p *Project) Warn(at Place, format string, args ...any) {
+	p.add(Finding{at, fmt.Sprintf(format, args...), true})
+}
+
+func (p *Project) add(f Finding) {
+	if !slices.Contains(p.Findings, f) {
+		p.Findings = append(p.Findings, f)
+	}
+}
+
+// Fail refuses the project. The first failure counts.
+func (p *Project) Fail(at Place, format string, args ...any) {
+	if p.err == nil {
+		p.err = fmt.Errorf("%s: %s", at, fmt.Sprintf(format, args...))
+	}
+}
+
+// ChooseApp returns the one of several programs that the user chose, or else the first, which a finding names.
+func (p *Project) ChooseApp(at Place, names []string) string {
+	switch p.Apps = names; {
+	case len(names) == 0:
+		return ""
+	case slices.Contains(names, p.App):
+		return p.App
+	case p.App != "":
+		p.Fail(at, "there is no program %s; choose one with --app: %s", p.App, strings.Join(names, ", "))
+	case len(names) > 1:
+		p.Note(at, "%s runs, and not %s; to choose another: roboconf init --app %s",
+			names[0], strings.Join(names[1:], ", "), shellword.Join(names[1]))
+	}
+	return names[0]
+}
