@@ -1,0 +1,71 @@
+package detect
+
+import (
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+)
+
+// Commands returns the commands that the user named, that of the web process first.
+func (p *Project) Commands() (lines []string) {
+	if p.Start != "" {
+		lines = append(lines, p.Start)
+	} else if web := p.Processes[WebProcess]; web != "" {
+		lines = append(lines, web)
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Processes)) {
+		if name != WebProcess {
+			lines = append(lines, p.Processes[name])
+		}
+	}
+	return lines
+}
+
+// Code is Text for a file that the build may not need. It returns "" for one that is large or no text.
+func (p *Project) Code(name string) string {
+	if info, err := fs.Stat(p.fsys, name); err != nil || info.Size() > largestSearched {
+		return ""
+	}
+	text, _ := p.read(name)
+	return text
+}
+
+// Interpreter returns the name of the program that the first line of a script names; "" for another file.
+func (p *Project) Interpreter(name string) string {
+	first, _, _ := strings.Cut(p.Code(name), "\n")
+	if line, is := strings.CutPrefix(first, "#!"); is {
+		for word := range strings.FieldsSeq(line) {
+			if path.Base(word) != "env" && !strings.HasPrefix(word, "-") {
+				return path.Base(word)
+			}
+		}
+	}
+	return ""
+}
+
+// CopyInPlace copies files of the project, each into its own folder.
+func CopyInPlace(names ...string) (all Step) {
+	byDir := map[string][]string{}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		byDir[path.Dir(name)] = append(byDir[path.Dir(name)], name)
+	}
+	for _, dir := range slices.Sorted(maps.Keys(byDir)) {
+		all = Steps(all, Copy(append(byDir[dir], dir+"/")...))
+	}
+	return all
+}
+
+// NeedOneDatabase is Need for a program that may have drivers for several SQL databases, and uses one. It proposes the
+// first of them, or none if the program has an embedded one too.
+func (d *Description) NeedOneDatabase(p *Project, n Need, embedded bool) {
+	isSQL := func(n Need) bool { return n.Service == PostgreSQL || n.Service == MariaDB }
+	at := slices.IndexFunc(d.Needs, isSQL)
+	switch {
+	case !isSQL(n) || at < 0 && !embedded:
+		d.Need(n.Service, n.Driver, n.At)
+	case at < 0 || d.Needs[at].Service != n.Service:
+		p.Note(n.At, "%s is taken for an alternative to another database; to use it: roboconf init --needs %s", n.Driver, n.Service)
+	}
+}
