@@ -3,6 +3,7 @@ package all
 
 import (
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/golang"
 )
 
 // Languages returns the languages in the order in which they are tried. Node comes after those that use it for their
@@ -15,7 +16,7 @@ func Languages() []detect.Language {
 
 		// python
 
-		// golang
+		golang.Language,
 
 		// java
 

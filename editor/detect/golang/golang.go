@@ -1,0 +1,172 @@
+// Package golang describes projects in Go.
+package golang
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// Language recognises a module or a workspace.
+var Language = detect.Language{Name: "Go", Manifests: []string{goMod, goWork}, Programs: []string{"go"}, Describe: Describe}
+
+// drivers has the services by the paths of their modules, without a major version.
+var drivers = map[string]detect.Service{
+	"github.com/lib/pq": detect.PostgreSQL, "github.com/jackc/pgx": detect.PostgreSQL,
+	"gorm.io/driver/postgres": detect.PostgreSQL, "github.com/go-pg/pg": detect.PostgreSQL,
+	"github.com/uptrace/bun/driver/pgdriver": detect.PostgreSQL,
+	"github.com/go-sql-driver/mysql":         detect.MariaDB, "gorm.io/driver/mysql": detect.MariaDB,
+	"github.com/redis/go-redis": detect.Redis, "github.com/go-redis/redis": detect.Redis,
+	"github.com/gomodule/redigo": detect.Redis, "github.com/redis/rueidis": detect.Redis, "github.com/hibiken/asynq": detect.Redis,
+	"github.com/bradfitz/gomemcache": detect.Memcached, "go.mongodb.org/mongo-driver": detect.MongoDB,
+	"github.com/rabbitmq/amqp091-go": detect.RabbitMQ, "github.com/streadway/amqp": detect.RabbitMQ,
+}
+
+// Describe describes a module, a workspace, or files of Go without either.
+func Describe(p *detect.Project) *detect.Description {
+	w := readWorkspace(p)
+	v := chooseVersion(p, w)
+	programs := findPrograms(p, w)
+	if len(programs) == 0 {
+		p.Fail(detect.Place{File: p.Manifest}, "no package is a program, with package main and func main; a library cannot be started")
+		return nil
+	}
+	outputs, runsGo := namedOutputs(p, programs)
+	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
+	if len(outputs) == 0 {
+		names := make([]string, len(programs))
+		for n, program := range programs {
+			names[n] = program.name
+		}
+		chosen := programs[slices.Index(names, p.ChooseApp(detect.Place{File: p.Manifest}, names))]
+		outputs = []output{{chosen, cmp.Or(unknownProgram(p), "bin/"+chosen.name)}}
+		d.Start, d.Worker = detect.Line("%s", path.Join(detect.AppDir, outputs[0].file)), chosen.serves == never
+	}
+	if len(p.Processes) > 0 && p.Processes[detect.WebProcess] == "" {
+		d.Start = ""
+	}
+	proposeServices(p, w, d)
+	d.Stages = stages(p, w, v, outputs, runsGo)
+	return d
+}
+
+// proposeServices adds the services of the direct dependencies. A program that also has SQLite needs no other database.
+func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
+	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool { return r.direct && strings.Contains(r.path, "sqlite") })
+	for _, r := range w.requires {
+		if service, known := drivers[r.path]; known && r.direct {
+			d.NeedOneDatabase(p, detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
+		}
+	}
+}
+
+// output is a program with the file that it is built into.
+type output struct {
+	program
+	file string
+}
+
+var word = regexp.MustCompile(`[\w./-]+`)
+
+// namedOutputs returns the programs that the commands name, also in their scripts, and whether they call go itself. A
+// bare name is built into bin, as Heroku's buildpack does.
+func namedOutputs(p *detect.Project, programs []program) (outputs []output, runsGo bool) {
+	lines := p.Commands()
+	for _, w := range word.FindAllString(strings.Join(lines, " "), -1) {
+		if name := path.Clean(w); strings.HasSuffix(name, ".sh") || path.Ext(name) == "" && p.Interpreter(name) != "" {
+			lines = append(lines, p.Text(name))
+		}
+	}
+	for _, w := range programWords(strings.Join(lines, "\n")) {
+		runsGo = runsGo || w == "go"
+		at := slices.IndexFunc(programs, func(pr program) bool { return pr.name == path.Base(w) })
+		if file := fileOf(p, w); at >= 0 && file != "" && !slices.Contains(outputs, output{programs[at], file}) {
+			outputs = append(outputs, output{programs[at], file})
+		}
+	}
+	return outputs, runsGo
+}
+
+// commandStart matches the program of each command of a script.
+var commandStart = regexp.MustCompile(`(?m)(?:^|[;&|(]|-c ["'])\s*(?:(?:\w+=\S*|exec|env|then|do)\s+)*([\w./-]+)`)
+
+func programWords(script string) (words []string) {
+	for _, m := range commandStart.FindAllStringSubmatch(script, -1) {
+		words = append(words, m[1])
+	}
+	return words
+}
+
+// fileOf returns the file below the program's folder that a word of a command runs; "" if the build cannot write it.
+func fileOf(p *detect.Project, word string) string {
+	file := path.Clean(strings.TrimPrefix(word, detect.AppDir+"/"))
+	if !strings.Contains(word, "/") {
+		file = "bin/" + word
+	}
+	if path.IsAbs(file) || strings.HasPrefix(file, "..") || file == "." || p.HasDir(file) {
+		return ""
+	}
+	return file
+}
+
+// unknownProgram returns the file that the first command expects from the build, such as ./out; "" for none.
+func unknownProgram(p *detect.Project) string {
+	words := programWords(strings.Join(p.Commands(), "\n"))
+	if len(words) == 0 || slices.Contains([]string{"go", "sh", "bash", "cd", "echo", "sleep", "set", "export"}, words[0]) {
+		return ""
+	}
+	if file := fileOf(p, words[0]); p.Interpreter(file) == "" && !strings.HasSuffix(file, ".sh") {
+		return file
+	}
+	return ""
+}
+
+// stages returns the stage that compiles and the one that runs. A command that calls go keeps the first one.
+func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo bool) []detect.Stage {
+	flags, vendored := "", p.Has("vendor/modules.txt")
+	if !vendored && !w.isWorkspace && len(w.requires) > 0 && !p.Has("go.sum") {
+		p.Note(detect.Place{File: goMod}, "go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
+		flags = " -mod=mod"
+	}
+	var compile []string
+	var copies []detect.Step
+	if len(w.modules) == 0 {
+		compile = []string{"go mod init app", "go mod tidy"}
+	}
+	for _, o := range outputs {
+		compile = append(compile, detect.Line("go build"+flags+" -o %s %s", o.file, strings.TrimSuffix("./"+o.dir, "/.")))
+		copies = append(copies, detect.CopyFrom("build", path.Join(detect.AppDir, o.file), o.file))
+	}
+	build := detect.Stage{
+		From: fmt.Sprintf("golang:%s-%s", v.name(), v.debian()), Name: "build",
+		Fallback: []string{"golang-go", "ca-certificates", "gcc", "git", "libc6-dev"},
+		Steps: []detect.Step{
+			// The toolchains are modules too: go.dev/doc/toolchain, "Downloading toolchains". A module has no modes.
+			detect.Comment("Only the fallback needs this step, because Debian's Go is too old."),
+			detect.Run(
+				`[ -n "$GOLANG_VERSION" ] || { m=golang.org/toolchain@v0.0.1-go`+v.release()+`.linux-$(go env GOARCH)`,
+				"GOMODCACHE=/opt go mod download $m && chmod -R +x /opt/$m && ln -s /opt/$m/bin/go /usr/local/bin; }"),
+			detect.AsAppUser(),
+			detect.Env("GOTOOLCHAIN", "auto"),
+			detect.If(!vendored && len(w.requires) > 0, detect.CopyInPlace(w.manifests...), detect.Run("go mod download")),
+			detect.Copy(".", "."),
+			detect.RunCached("/home/"+detect.AppUser+"/.cache", compile...),
+		},
+	}
+	bin := detect.Path(detect.AppDir + "/bin")
+	if runsGo {
+		p.Note(p.Find("Procfile", "go "), "a command calls go, so the image keeps the compiler; for a small one, call %s", outputs[0].file)
+		build.Name, build.Steps = "", append(build.Steps[:len(build.Steps)-1], detect.Run(compile...), bin)
+		return []detect.Stage{build}
+	}
+	return []detect.Stage{build, {From: "debian:" + v.debian() + "-slim", Fallback: []string{}, Steps: []detect.Step{
+		detect.Apt("ca-certificates", "tzdata"), detect.AsAppUser(),
+		detect.Comment("The program may read templates and other files of the project."),
+		detect.Copy(".", "."), detect.Steps(copies...), bin,
+	}}}
+}

@@ -1,0 +1,183 @@
+package golang
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/mod/modfile"
+	"golang.org/x/mod/module"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+const goMod, goWork = "go.mod", "go.work"
+
+// workspace is what go.work and the files go.mod say.
+type workspace struct {
+	isWorkspace bool
+	// modules has the paths of the main modules by their folders.
+	modules map[string]string
+	// manifests are the files that go mod download reads.
+	manifests []string
+	requires  []requirement
+	// versions are those of the lines go and toolchain.
+	versions []declared
+}
+
+type requirement struct {
+	path   string // without its major version
+	direct bool
+	at     detect.Place
+}
+
+type declared struct {
+	text string
+	at   detect.Place
+}
+
+func readWorkspace(p *detect.Project) workspace {
+	w := workspace{isWorkspace: p.Has(goWork), modules: map[string]string{}}
+	if !w.isWorkspace {
+		if p.Has(goMod) {
+			w.readModule(p, ".")
+		}
+		return w
+	}
+	p.WarnUnlessUTF8(goWork, "go")
+	work, err := modfile.ParseWork(goWork, []byte(p.Text(goWork)), nil)
+	if err != nil {
+		failAt(p, goWork, err)
+		return w
+	}
+	w.add(p, goWork, "go.work.sum", work.Go, work.Toolchain, work.Replace)
+	for _, use := range work.Use {
+		if dir, found := moduleDir(p, goWork, use.Path, use.Syntax); found {
+			w.readModule(p, dir)
+		}
+	}
+	return w
+}
+
+func (w *workspace) readModule(p *detect.Project, dir string) {
+	name := path.Join(dir, goMod)
+	p.WarnUnlessUTF8(name, "go")
+	mod, err := modfile.Parse(name, []byte(p.Text(name)), nil)
+	if err != nil {
+		failAt(p, name, err)
+		return
+	}
+	if mod.Module == nil {
+		p.Fail(detect.Place{File: name}, "it has no line module; add one, such as: module example.com/shop")
+		return
+	}
+	w.modules[dir] = mod.Module.Mod.Path
+	w.add(p, name, path.Join(dir, "go.sum"), mod.Go, mod.Toolchain, mod.Replace)
+	for _, r := range mod.Require {
+		prefix, _, _ := module.SplitPathVersion(r.Mod.Path)
+		w.requires = append(w.requires, requirement{prefix, !r.Indirect, placeOf(name, r.Syntax)})
+	}
+}
+
+// add takes the lines that go.mod and go.work share.
+func (w *workspace) add(p *detect.Project, name, sums string, least *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace) {
+	if w.manifests = append(w.manifests, name); p.Has(sums) {
+		w.manifests = append(w.manifests, sums)
+	}
+	if least != nil {
+		w.versions = append(w.versions, declared{least.Version, placeOf(name, least.Syntax)})
+	}
+	if toolchain != nil && toolchain.Name != "default" {
+		w.versions = append(w.versions, declared{toolchain.Name, placeOf(name, toolchain.Syntax)})
+	}
+	for _, r := range replaces {
+		if r.New.Version != "" || p.Has("vendor/modules.txt") {
+			continue
+		}
+		if dir, found := moduleDir(p, name, r.New.Path, r.Syntax); found {
+			w.manifests = append(w.manifests, path.Join(dir, goMod))
+		}
+	}
+}
+
+// moduleDir returns the folder of a module that a line names, and adds a finding if the build will not have it.
+func moduleDir(p *detect.Project, file, named string, line *modfile.Line) (dir string, found bool) {
+	dir = path.Join(path.Dir(file), named)
+	if found = !path.IsAbs(named) && p.Has(path.Join(dir, goMod)); !found {
+		p.Warn(placeOf(file, line), "%s is no module among the project's files, so the build lacks it; "+
+			"move it into the project, or run go mod vendor", named)
+	}
+	return dir, found
+}
+
+func placeOf(file string, line *modfile.Line) detect.Place {
+	return detect.Place{File: file, Line: line.Start.Line}
+}
+
+func failAt(p *detect.Project, name string, err error) {
+	at := detect.Place{File: name}
+	if list, is := errors.AsType[modfile.ErrorList](err); is && len(list) > 0 {
+		at.Line, err = list[0].Pos.Line, list[0].Err
+	}
+	p.Fail(at, "go cannot read this: %v", err)
+}
+
+// version is a release 1.MINOR.PATCH of Go.
+type version struct{ minor, patch int }
+
+// oldest is the first Go that can be had as a module; it builds all older modules. newest is the last known one.
+const oldest, usual, newest = 21, 26, 27
+
+// patches has the last known patch of each version.
+var patches = map[int]int{21: 13, 22: 12, 23: 12, 24: 13, 25: 14, 26: 7}
+
+func (v version) name() string { return fmt.Sprintf("1.%d", v.minor) }
+func (v version) release() string {
+	return fmt.Sprintf("1.%d.%d", v.minor, max(v.patch, patches[v.minor]))
+}
+
+// debian returns the release of both stages. That of the fallback is preferred, so that cgo finds its glibc in any mix.
+func (v version) debian() string {
+	if v.minor > newest {
+		return "trixie"
+	}
+	return "bookworm"
+}
+
+var (
+	versionText = regexp.MustCompile(`^(?:go|v)?(\d+)\.(\d+)(?:\.(\d+))?`)
+	heroku      = regexp.MustCompile(`(?m)^// *\+heroku +goVersion +(\S+)`)
+)
+
+// chooseVersion returns the highest version that the project declares.
+func chooseVersion(p *detect.Project, w workspace) version {
+	all := slices.Clone(w.versions)
+	if text, at := p.Declared([]string{".go-version"}, "go", "golang"); !slices.Contains([]string{"", "1", "latest", "stable", "system"}, text) {
+		all = append(all, declared{text, at})
+	}
+	if m := heroku.FindStringSubmatch(p.Text(goMod)); m != nil {
+		all = append(all, declared{m[1], p.Find(goMod, strings.TrimSpace(m[0]))})
+	}
+	if len(all) == 0 {
+		return version{minor: usual}
+	}
+	chosen := version{minor: oldest}
+	for _, d := range all {
+		var v version
+		m := versionText.FindStringSubmatch(d.text)
+		if m != nil {
+			v.minor, _ = strconv.Atoi(m[2]) // too large a number becomes the largest one
+			v.patch, _ = strconv.Atoi(m[3]) // it may be missing
+		}
+		if m == nil || m[1] != "1" || v.minor > newest+2 || v.patch > 20 {
+			p.Fail(d.at, "Go %s does not exist; name a version such as 1.%d", strings.TrimPrefix(d.text, "go"), usual)
+		} else if v.minor > chosen.minor || v.minor == chosen.minor && v.patch > chosen.patch {
+			chosen = v
+		}
+	}
+	return chosen
+}

@@ -1,0 +1,183 @@
+package golang
+
+import (
+	"cmp"
+	"go/build/constraint"
+	"go/parser"
+	"go/token"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"golang.org/x/mod/module"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/internal/sorting"
+)
+
+// likelihood says how sure it is that a program serves HTTP.
+type likelihood int
+
+const (
+	never likelihood = iota
+	maybe
+	surely
+)
+
+// program is a main package.
+type program struct {
+	// name is the one that go install gives it.
+	name, dir string
+	serves    likelihood
+}
+
+var (
+	// skipped matches the files that the pattern ./... leaves out, and tests (go help packages).
+	skipped = regexp.MustCompile(`(^|/)([._][^/]*|testdata|vendor|node_modules)(/|$)|_(test|windows|darwin|js|wasm)\.go$`)
+	// sideFolder matches the folders of programs that only help developers.
+	sideFolder = regexp.MustCompile(`(^|/)(examples?|samples?|tools?|scripts?|hack|contrib|docs?|tests?|e2e|gen\w*)(/|$)`)
+	serverName = regexp.MustCompile(`serve|web|api|app|http`)
+	listens    = regexp.MustCompile(`ListenAndServe|http\.Serve|\.Listen(TLS)?\(|"PORT"|"` + frameworks)
+	framework  = regexp.MustCompile(frameworks + `|mux|router|http|grpc|websocket|golang.org/x/net`)
+)
+
+const frameworks = `github\.com/(gin-gonic/gin|labstack/echo|gofiber/fiber|go-chi/chi|beego|gobuffalo/buffalo|kataras/iris|pocketbase)`
+
+// source reads the packages of the main modules.
+type source struct {
+	project *detect.Project
+	modules map[string]string
+	files   map[string][]string // by folder
+	read    map[string]goPackage
+}
+
+type goPackage struct {
+	isMain, listens bool
+	imports         []string
+}
+
+// findPrograms returns the programs of a project, the one that most likely serves it first.
+func findPrograms(p *detect.Project, w workspace) (programs []program) {
+	s := source{p, w.modules, map[string][]string{}, map[string]goPackage{}}
+	if len(s.modules) == 0 {
+		s.modules = map[string]string{".": "app"}
+	}
+	for _, name := range p.Files {
+		if strings.HasSuffix(name, ".go") && !skipped.MatchString(name) {
+			s.files[path.Dir(name)] = append(s.files[path.Dir(name)], name)
+		}
+	}
+	// A library may open the port, so only a project without a library for HTTP is known not to serve.
+	least := never
+	if slices.ContainsFunc(w.requires, func(r requirement) bool { return framework.MatchString(r.path) }) {
+		least = maybe
+	}
+	for _, dir := range slices.Sorted(maps.Keys(s.files)) {
+		imported := s.importPath(dir)
+		if imported == "" || !s.declaresMain(dir) || !s.load(dir).isMain {
+			continue
+		}
+		imported, _, _ = module.SplitPathVersion(imported)
+		found := program{path.Base(imported), dir, least}
+		if slices.ContainsFunc(programs, func(other program) bool { return other.name == found.name }) {
+			found.name = strings.ReplaceAll(dir, "/", "-")
+		}
+		if s.listens(dir, map[string]bool{}) {
+			found.serves = surely
+		}
+		programs = append(programs, found)
+	}
+	sorting.SortStableFunc(programs, func(a, b program) int { return cmp.Compare(b.rank(), a.rank()) })
+	return programs
+}
+
+func (pr program) rank() (rank int) {
+	for _, sign := range []bool{!sideFolder.MatchString(pr.dir), pr.serves == surely, pr.dir == ".", serverName.MatchString(pr.name)} {
+		if rank *= 2; sign {
+			rank++
+		}
+	}
+	return rank
+}
+
+// importPath returns the path of the package in a folder; "" if that belongs to no main module.
+func (s source) importPath(dir string) string {
+	for root, below := dir, ""; ; root, below = path.Dir(root), path.Join(path.Base(root), below) {
+		if name, isMain := s.modules[root]; isMain {
+			return path.Join(name, below)
+		}
+		if root == "." || s.project.Has(path.Join(root, goMod)) {
+			return ""
+		}
+	}
+}
+
+// declaresMain reports whether a folder has the package main. It reads only one file of most folders.
+func (s source) declaresMain(dir string) bool {
+	for _, name := range s.files[dir] {
+		if declared, _ := s.header(name); declared != "" {
+			return declared == "main"
+		}
+	}
+	return false
+}
+
+// header returns the package and the imports of a file; "" if a build for Linux leaves it out.
+func (s source) header(name string) (declared string, imports []string) {
+	text := s.project.Code(name)
+	file, _ := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly) // the compiler reports what is wrong
+	for line := range strings.SplitSeq(text[:max(0, min(int(file.Package)-1, len(text)))], "\n") {
+		if condition, err := constraint.Parse(line); err == nil && !condition.Eval(isSet) {
+			return "", nil
+		}
+	}
+	for _, spec := range file.Imports {
+		if imported, err := strconv.Unquote(spec.Path.Value); err == nil {
+			imports = append(imports, imported)
+		}
+	}
+	return file.Name.Name, imports
+}
+
+func isSet(tag string) bool {
+	return slices.Contains([]string{"linux", "unix", "amd64", "arm64", "cgo", "gc"}, tag) || strings.HasPrefix(tag, "go1.")
+}
+
+var mainFunction = regexp.MustCompile(`\bfunc main\(`)
+
+func (s source) load(dir string) goPackage {
+	found, known := s.read[dir]
+	if known {
+		return found
+	}
+	for _, name := range s.files[dir] {
+		if declared, imports := s.header(name); declared != "" {
+			text := s.project.Code(name)
+			found.isMain = found.isMain || declared == "main" && mainFunction.MatchString(text)
+			found.listens = found.listens || listens.MatchString(text)
+			found.imports = append(found.imports, imports...)
+		}
+	}
+	s.read[dir] = found
+	return found
+}
+
+// listens reports whether a package opens a port, or a package of the project that it imports.
+func (s source) listens(dir string, seen map[string]bool) bool {
+	if seen[dir] {
+		return false
+	}
+	seen[dir] = true
+	found := s.load(dir)
+	return found.listens || slices.ContainsFunc(found.imports, func(imported string) bool {
+		for root, name := range s.modules {
+			if below, inside := strings.CutPrefix(imported+"/", name+"/"); inside && s.listens(path.Join(root, below), seen) {
+				return true
+			}
+		}
+		return false
+	})
+}
