@@ -20,6 +20,8 @@ type Overlay struct {
 	Settings []string
 	// Source is the folder that KeySource names; "" for none. Its files come before those of all layers.
 	Source string
+	// Git means that Source has the files that git sees.
+	Git bool
 	// Installer is the file of an external installer; "" for none.
 	Installer string
 

@@ -35,6 +35,7 @@ const (
 	KeyUser         = "user"
 	KeySync         = "sync"
 	KeySource       = "source"
+	KeySourceFiles  = "source.files"
 	KeyDrain        = KeyTimeout + "drain"
 )
 
@@ -46,12 +47,16 @@ const (
 	Keep             = "keep"
 )
 
+// GitFiles is the value of KeySourceFiles: the source has the files that git sees.
+const GitFiles = "git"
+
 // maxRetries is the maximum limit of KeyRestart.
 const maxRetries = 1000
 
 // RecipeKeys are all keys of recipe.properties, in the order of completions.
 var RecipeKeys = []string{
-	KeyRun, KeyReady, KeyReload, KeyPackages, KeyUser, KeySource, KeySync, KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost,
+	KeyRun, KeyReady, KeyReload, KeyPackages, KeyUser, KeySource, KeySourceFiles, KeySync,
+	KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost,
 	KeyTimeout + "start", KeyTimeout + "deploy", KeyTimeout + "update", KeyTimeout + "stop", KeyTimeout + "undeploy",
 	KeyTimeout + "initialize", KeyDrain,
 }
@@ -85,6 +90,7 @@ func newRecipeSchema(ofImage bool) properties.Schema {
 		KeyUser:         {Type: userType, Strict: true},
 		KeySync:         {Type: syncType, Strict: true},
 		KeySource:       {Type: sourceType, Strict: true},
+		KeySourceFiles:  {Type: properties.Choice(GitFiles), Strict: true},
 		KeyRestart:      {Type: restartType},
 		KeyRestartDelay: {Type: duration(model.DefaultPolicy.Delay.String())},
 		KeyJob:          {Type: properties.Bool},
@@ -288,7 +294,7 @@ func (l *loader) applySettings(policies map[string]model.Policy, folder string, 
 			if l.Overlays[c.Name] == nil {
 				l.overlay(c.Name, []string{path.Join(graphDir, folder)}, "")
 			}
-			l.Overlays[c.Name].Source = dir
+			l.Overlays[c.Name].Source, l.Overlays[c.Name].Git = dir, v.Valid(KeySourceFiles) == GitFiles
 		}
 	}
 }

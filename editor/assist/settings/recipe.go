@@ -43,6 +43,10 @@ func describedKeys() map[string]key {
 			value: "${1:www-data}",
 			does:  "The account of the service. It is created if it is missing. By default, that of the agent.",
 		},
+		load.KeySourceFiles: {
+			value: "${1:git}", values: []string{load.GitFiles},
+			does: "With `git`, the source has the tracked files, and the untracked ones that are not ignored.",
+		},
 		load.KeySync: {
 			value: "${1:static/}",
 			does: "Patterns of files that the program reloads by itself, such as `*.css` or `static/`. " +
