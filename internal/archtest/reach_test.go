@@ -77,7 +77,7 @@ var mayReach = []importRule{
 	{"catalogue/...", "commands and the terminal share it, so it knows only files", language + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + yaml + `
-		catalogue/... editor/compose editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
+		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
 		editor/workspace internal/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
 		docs/reference
@@ -132,6 +132,7 @@ var mayReach = []importRule{
 	{"editor/langquery", noScreen, language},
 	{"editor/lsp/...", "the language server does not know the terminal", language + `
 		editor/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy github.com/rivo/uniseg`},
+	{"editor/merge", noScreen, language},
 	{"editor/names", noScreen, language + "editor/langquery"},
 	{"editor/refactor", "changes are computed from the model only; the caller applies them", language + `
 		editor/langquery editor/names`},
@@ -180,7 +181,7 @@ var mayReach = []importRule{
 	{"internal/resolved", "it reads a model", "model model/source"},
 	{"internal/scaffold", "it writes files, then checks them", language + yaml + `
 		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/atomicfile
-		internal/javaprops samples`},
+		internal/javaprops samples editor/merge`},
 	{"internal/secret", leaf, ""},
 	{"internal/secretenv", leaf, ""},
 	{"internal/seed", leaf, ""},

@@ -1,4 +1,4 @@
-package scaffold
+package merge
 
 import "testing"
 
@@ -25,7 +25,7 @@ func TestMergeKeepsTheEditsOfTheUser(t *testing.T) {
 		"other components": {"main.graph", a + b, mine + b, a + c, mine + c, 0},
 		"one component":    {"main.graph", a + b, mine + b, "A {\n\tx: 3;\n}\n" + b, mine + b, 1},
 	} {
-		got, conflicts := mergeFile(test.file, test.before, test.own, test.now)
+		got, conflicts := File(test.file, test.before, test.own, test.now)
 		if got != test.want || len(conflicts) != test.conflicts {
 			t.Errorf("%s: got %q with %v, want %q", name, got, conflicts, test.want)
 		}

@@ -1,48 +1,30 @@
-package scaffold
+// Package merge updates a generated file that its user may have edited.
+package merge
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/properties"
-	"github.com/roboconf/workbench/model/textfile"
 )
 
-// merge finds the changes that bring the model from what was generated before to what is generated now.
-func (p *Plan) merge(before, now map[string]string) error {
-	for _, name := range keysOfBoth(before, now) {
-		if before[name] == now[name] {
-			continue
-		}
-		file := filepath.Join(p.Model, filepath.FromSlash(name))
-		own, form, err := textfile.ReadFile(file)
-		if err == nil {
-			err = form.Err()
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("read %s: %w", file, err)
-		}
-		crlf := strings.Contains(own, "\r\n")
-		merged, conflicts := mergeFile(name, before[name], strings.ReplaceAll(own, "\r\n", "\n"), now[name])
-		if crlf {
-			merged = strings.ReplaceAll(merged, "\n", "\r\n")
-		}
-		if merged != own {
-			p.Changes = append(p.Changes, Change{name, own, merged})
-		}
-		for _, conflict := range conflicts {
-			p.Conflicts = append(p.Conflicts, workspace.ModelFolder+"/"+name+": "+conflict)
-		}
+// Changed returns the names of the files that differ between two sets, sorted.
+func Changed(before, now map[string]string) []string {
+	return slices.DeleteFunc(keysOfBoth(before, now), func(name string) bool { return before[name] == now[name] })
+}
+
+// File returns the user's own text with the difference between the texts that were generated before and now. An empty
+// text stands for a missing file. The result has the line ends of the user. Conflicts say which of the user's edits stay.
+func File(name, before, own, now string) (merged string, conflicts []string) {
+	merged, conflicts = mergeFile(name, before, strings.ReplaceAll(own, "\r\n", "\n"), now)
+	if strings.Contains(own, "\r\n") {
+		merged = strings.ReplaceAll(merged, "\n", "\r\n")
 	}
-	return nil
+	return merged, conflicts
 }
 
 func keysOfBoth[V any](a, b map[string]V) []string {

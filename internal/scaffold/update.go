@@ -1,0 +1,34 @@
+package scaffold
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/editor/merge"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// merge finds the changes that bring the model from what was generated before to what is generated now.
+func (p *Plan) merge(before, now map[string]string) error {
+	for _, name := range merge.Changed(before, now) {
+		file := filepath.Join(p.Model, filepath.FromSlash(name))
+		own, form, err := textfile.ReadFile(file)
+		if err == nil {
+			err = form.Err()
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("read %s: %w", file, err)
+		}
+		merged, conflicts := merge.File(name, before[name], own, now[name])
+		if merged != own {
+			p.Changes = append(p.Changes, Change{name, own, merged})
+		}
+		for _, conflict := range conflicts {
+			p.Conflicts = append(p.Conflicts, workspace.ModelFolder+"/"+name+": "+conflict)
+		}
+	}
+	return nil
+}
