@@ -65,14 +65,15 @@ func Line(format string, words ...string) string {
 // Run runs lines of a shell, one after the other. Texts of the project get into them by Line.
 func Run(lines ...string) Step { return RunCached("", lines...) }
 
-// RunCached is Run with a folder that the builder keeps between builds, and that any user can write.
+// RunCached is Run with a folder that the builder keeps between builds. Only root is sure to be able to write it,
+// because Docker 20.10 ignores its mode.
 func RunCached(cache string, lines ...string) Step {
 	lines = slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return line == "" })
 	if len(lines) == 0 {
 		return Step{}
 	}
 	if cache != "" {
-		lines[0] = "--mount=type=cache,target=" + cache + ",mode=0777 " + lines[0]
+		lines[0] = "--mount=type=cache,target=" + cache + " " + lines[0]
 	}
 	if one := instruction("RUN %s", strings.Join(lines, " && ")); len(one.lines[0]) <= 100 || len(lines) == 1 {
 		return one
@@ -97,6 +98,12 @@ func AsAppUser() Step {
 	return Steps(Run(Line("useradd --create-home %s", AppUser), Line("install -d -o %s -g %s %s", AppUser, AppUser, AppDir)),
 		instruction("WORKDIR %s", AppDir), instruction("USER %s", AppUser))
 }
+
+// AsBuilder prepares a stage that only builds. The steps after it run in AppDir as root, so they can use RunCached.
+func AsBuilder() Step { return Steps(Run(Line("useradd %s", AppUser)), Workdir(AppDir)) }
+
+// StopSignal sets the signal that asks the program to end.
+func StopSignal(name string) Step { return instruction("STOPSIGNAL %s", name) }
 
 // Workdir changes the folder of the following steps, and of the program.
 func Workdir(dir string) Step { return instruction("WORKDIR %s", quoted(dir)) }

@@ -151,11 +151,11 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 			detect.Run(
 				`[ -n "$GOLANG_VERSION" ] || { m=golang.org/toolchain@v0.0.1-go`+v.release()+`.linux-$(go env GOARCH)`,
 				"GOMODCACHE=/opt go mod download $m && chmod -R +x /opt/$m && ln -s /opt/$m/bin/go /usr/local/bin; }"),
-			detect.AsAppUser(),
+			detect.If(runsGo, detect.AsAppUser()), detect.If(!runsGo, detect.AsBuilder()),
 			detect.Env("GOTOOLCHAIN", "auto"),
 			detect.If(!vendored && len(w.requires) > 0, detect.CopyInPlace(w.manifests...), detect.Run("go mod download")),
 			detect.Copy(".", "."),
-			detect.RunCached("/home/"+detect.AppUser+"/.cache", compile...),
+			detect.RunCached("/root/.cache/go-build", compile...),
 		},
 	}
 	bin := detect.Path(detect.AppDir + "/bin")
