@@ -4,6 +4,7 @@ package all
 import (
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/golang"
+	"github.com/roboconf/workbench/editor/detect/java"
 )
 
 // Languages returns the languages in the order in which they are tried. Node comes after those that use it for their
@@ -18,7 +19,7 @@ func Languages() []detect.Language {
 
 		golang.Language,
 
-		// java
+		java.Language,
 
 		// node
 

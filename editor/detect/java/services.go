@@ -1,0 +1,130 @@
+package java
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// framework has the names of the settings that a framework reads.
+type framework struct {
+	name string
+	// port is a system property. The others are variables.
+	port, url, user, password string
+	others                    map[detect.Service][]string
+}
+
+// The variables are the documented properties in upper case. Spring renamed those of Redis in 3.0, of MongoDB in 4.0.
+var (
+	spring = framework{
+		"Spring Boot", "server.port", "SPRING_DATASOURCE_URL", "SPRING_DATASOURCE_USERNAME", "SPRING_DATASOURCE_PASSWORD",
+		map[detect.Service][]string{
+			detect.Redis: {"SPRING_DATA_REDIS_URL", "SPRING_REDIS_URL"}, detect.RabbitMQ: {"SPRING_RABBITMQ_ADDRESSES"},
+			detect.MongoDB: {"SPRING_DATA_MONGODB_URI", "SPRING_MONGODB_URI"},
+		},
+	}
+	quarkus = framework{
+		"Quarkus", "quarkus.http.port", "QUARKUS_DATASOURCE_JDBC_URL", "QUARKUS_DATASOURCE_USERNAME", "QUARKUS_DATASOURCE_PASSWORD",
+		map[detect.Service][]string{detect.Redis: {"QUARKUS_REDIS_HOSTS"}, detect.MongoDB: {"QUARKUS_MONGODB_CONNECTION_STRING"}},
+	}
+	micronaut = framework{
+		"Micronaut", "micronaut.server.port", "DATASOURCES_DEFAULT_URL", "DATASOURCES_DEFAULT_USERNAME", "DATASOURCES_DEFAULT_PASSWORD",
+		map[detect.Service][]string{detect.Redis: {"REDIS_URI"}, detect.RabbitMQ: {"RABBITMQ_URI"}},
+	}
+)
+
+// frameworkOf returns the framework that the text of a build file names.
+func frameworkOf(text string) framework {
+	switch {
+	case strings.Contains(text, "quarkus"):
+		return quarkus
+	case strings.Contains(text, "micronaut"):
+		return micronaut
+	case strings.Contains(text, "spring-boot") || strings.Contains(text, "spring.boot") || strings.Contains(text, "springframework.boot"):
+		return spring
+	}
+	return framework{}
+}
+
+var (
+	drivers = []struct {
+		artifact *regexp.Regexp
+		service  detect.Service
+	}{
+		{regexp.MustCompile(`^(quarkus-jdbc-)?postgresql$`), detect.PostgreSQL},
+		{regexp.MustCompile(`^(mysql-connector-j(ava)?|mariadb-java-client|quarkus-jdbc-(mysql|mariadb))$`), detect.MariaDB},
+		{regexp.MustCompile(`^(jedis|lettuce-core|redisson.*|.*-data-redis.*|quarkus-redis-.*)$`), detect.Redis},
+		{regexp.MustCompile(`^(amqp-client|spring-boot-starter-amqp|spring-rabbit)$`), detect.RabbitMQ},
+		{regexp.MustCompile(`^(mongodb-driver.*|mongo-java-driver|.*-data-mongodb.*|quarkus-mongodb-.*)$`), detect.MongoDB},
+		{regexp.MustCompile(`^[a-z]*memcached$`), detect.Memcached},
+	}
+	embeddedDatabase = regexp.MustCompile(`^(h2|hsqldb|derby|sqlite-jdbc|quarkus-jdbc-h2)$`)
+	serverURL        = regexp.MustCompile(`(?m)^[^#\n]*jdbc:(postgresql|mysql|mariadb):`)
+	h2File           = regexp.MustCompile(`(?m)^[^#\n]*jdbc:h2:(?:file:)?([./~][\w./-]+)`)
+)
+
+// proposeServices adds the services of a module and of the libraries beside it. Among several SQL databases, the
+// settings without a profile decide.
+func proposeServices(p *detect.Project, d *detect.Description, m module, all []module) {
+	dependencies := slices.Clone(m.dependencies)
+	for _, other := range all {
+		if other.form == library {
+			dependencies = append(dependencies, other.dependencies...)
+		}
+	}
+	var configured detect.Service
+	for _, name := range []string{"application.properties", "application.yml", "application.yaml"} {
+		name = path.Join(m.dir, "src/main/resources", name)
+		if url := serverURL.FindStringSubmatch(p.Code(name)); url != nil {
+			configured = detect.Service(strings.Replace(url[1], "mysql", "mariadb", 1))
+		} else if file := h2File.FindStringSubmatch(p.Code(name)); file != nil {
+			keepH2(p, d, file[1], p.Find(name, file[0]))
+		}
+	}
+	embedded := slices.ContainsFunc(dependencies, func(d dependency) bool { return embeddedDatabase.MatchString(d.artifact) })
+	mysql := "mysql"
+	for _, dep := range dependencies {
+		for _, driver := range drivers {
+			if driver.artifact.MatchString(dep.artifact) {
+				unused := configured != driver.service && (embedded || configured != "")
+				d.NeedOneDatabase(p, detect.Need{Service: driver.service, Driver: dep.artifact, At: dep.at}, unused)
+			}
+		}
+		if strings.Contains(dep.artifact, "mariadb") {
+			mysql = "mariadb"
+		}
+	}
+	d.Variables = m.framework.variables(mysql)
+}
+
+// keepH2 moves the folder of a database of H2 to the volume.
+func keepH2(p *detect.Project, d *detect.Description, file string, at detect.Place) {
+	if dir := path.Dir(path.Clean(file)); strings.HasPrefix(file, "./") && dir != "." && !strings.Contains(dir, "..") {
+		d.Data = append(d.Data, dir+"/")
+	} else {
+		p.Warn(at, "a new image loses this database; give it a folder of the project, such as ./data/%s", path.Base(file))
+	}
+}
+
+// variables returns those of a framework, and those that Heroku documents for JDBC. The scheme of MariaDB depends on the driver.
+func (f framework) variables(mysql string) map[detect.Service]map[string]string {
+	all := map[detect.Service]map[string]string{}
+	for service, scheme := range map[detect.Service]string{detect.PostgreSQL: "postgresql", detect.MariaDB: mysql} {
+		url := "jdbc:" + scheme + "://{host}:{port}/{database}"
+		all[service] = map[string]string{"JDBC_DATABASE_URL": url + "?user={user}&password={password}"}
+		if f.url != "" {
+			maps.Copy(all[service], map[string]string{f.url: url, f.user: "{user}", f.password: "{password}"})
+		}
+	}
+	for service, names := range f.others {
+		all[service] = map[string]string{}
+		for _, name := range names {
+			all[service][name] = "{url}"
+		}
+	}
+	return all
+}
