@@ -86,6 +86,15 @@ func RunCached(cache string, lines ...string) Step {
 	return s
 }
 
+// WriteFile writes lines into a file of the image.
+func WriteFile(name string, lines ...string) Step {
+	s := Step{[]string{`RUN printf '%s\n' \`}}
+	for _, line := range lines {
+		s.lines = append(s.lines, "    "+shellword.Join(line)+` \`)
+	}
+	return Steps(s, instruction("    >%s", shellword.Join(name)))
+}
+
 // Apt installs Debian packages, as root.
 func Apt(names ...string) Step {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
