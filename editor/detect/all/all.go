@@ -5,6 +5,8 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/golang"
 	"github.com/roboconf/workbench/editor/detect/java"
+	"github.com/roboconf/workbench/editor/detect/node"
+	"github.com/roboconf/workbench/editor/detect/static"
 )
 
 // Languages returns the languages in the order in which they are tried. Node comes after those that use it for their
@@ -21,8 +23,12 @@ func Languages() []detect.Language {
 
 		java.Language,
 
-		// node
+		node.Language,
 
-		// weak: php files, static pages, programs without a manifest
+		// weak: php files
+
+		static.Language,
+
+		// weak: programs without a manifest
 	}
 }

@@ -1,0 +1,299 @@
+package node
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/static"
+)
+
+// framework says how a package is built and served. Its paths start at that package.
+type framework struct {
+	name string
+	// build is the command for a package without a script "build".
+	build string
+	// variables are those of the build, as names and values in turn.
+	variables []string
+
+	// site has the pages that the build makes, if it makes no server.
+	site *static.Site
+	// start runs the server that the build makes.
+	start string
+	// script is the one that does so, if it is not "start".
+	script string
+	// bundle is the folder of a server that needs no other files.
+	bundle string
+	// program is a package that start needs, and that the project may lack.
+	program string
+}
+
+func pages(dir, base string) *static.Site { return &static.Site{Dir: dir, Base: base} }
+
+func singlePage(dir, base string) *static.Site {
+	return &static.Site{Dir: dir, Base: base, SinglePage: true}
+}
+
+// frameworks are tried in this order, so that a bundler comes after those that use it. The folders and commands are
+// those of the page about deployment in each manual.
+var frameworks = []struct {
+	packages []string
+	read     func(p *project, m *manifest) framework
+}{
+	{[]string{"@nestjs/core"}, (*project).nest},
+	{[]string{"next"}, (*project).next},
+	{[]string{"nuxt"}, (*project).nuxt},
+	{[]string{"astro"}, (*project).astro},
+	{[]string{"@sveltejs/kit"}, (*project).svelteKit},
+	{[]string{"@remix-run/dev"}, (*project).remix},
+	{[]string{"@react-router/dev"}, (*project).reactRouter},
+	{[]string{"@tanstack/react-start", "@tanstack/solid-start"}, (*project).tanStack},
+	{[]string{"@solidjs/start", "nitropack", "nitro"}, func(*project, *manifest) framework {
+		return nitro("Nitro", "")
+	}},
+	{[]string{"@angular/core"}, (*project).angular},
+	{[]string{"gatsby"}, func(*project, *manifest) framework {
+		return framework{
+			name: "Gatsby", build: "gatsby build", site: pages("public", ""),
+			variables: []string{"GATSBY_TELEMETRY_DISABLED", "1"},
+		}
+	}},
+	{[]string{"@docusaurus/core"}, func(p *project, m *manifest) framework {
+		_, config := p.config(m, "docusaurus.config")
+		return framework{name: "Docusaurus", build: "docusaurus build", site: pages("build", option(config, "baseUrl"))}
+	}},
+	{[]string{"@11ty/eleventy"}, func(p *project, m *manifest) framework {
+		_, config := p.config(m, "eleventy.config")
+		dir := option(config+p.Text(m.path(".eleventy.js")), "output")
+		return framework{name: "Eleventy", build: "eleventy", site: pages(cmp.Or(dir, "_site"), "")}
+	}},
+	{[]string{"react-scripts"}, func(_ *project, m *manifest) framework {
+		site := singlePage("build", group(urlPath, m.Homepage))
+		return framework{name: "Create React App", build: "react-scripts build", site: site}
+	}},
+	{[]string{"@vue/cli-service"}, func(p *project, m *manifest) framework {
+		_, config := p.config(m, "vue.config")
+		site := singlePage(cmp.Or(option(config, "outputDir"), "dist"), option(config, "publicPath"))
+		return framework{name: "Vue CLI", build: "vue-cli-service build", site: site}
+	}},
+	{[]string{"vite"}, (*project).vite},
+	{[]string{"parcel", "parcel-bundler"}, func(p *project, m *manifest) framework {
+		dir := cmp.Or(p.buildFlag(m, "--dist-dir", "--out-dir", "-d"), "dist")
+		return framework{name: "Parcel", build: "parcel build", site: singlePage(dir, p.buildFlag(m, "--public-url"))}
+	}},
+	{[]string{"html-webpack-plugin"}, func(p *project, m *manifest) framework {
+		_, config := p.config(m, "webpack.config")
+		site := singlePage(cmp.Or(option(config, "path"), "dist"), option(config, "publicPath"))
+		return framework{name: "webpack", build: "webpack --mode production", site: site}
+	}},
+}
+
+var urlPath = regexp.MustCompile(`^(?:https?://[^/]+)?(/[^/].*)`)
+
+// frameworkOf returns the framework of a package. Its name is "" if there is none.
+func (p *project) frameworkOf(m *manifest) framework {
+	for _, f := range frameworks {
+		// A member of a workspace may use the bundler of the root.
+		inherited := f.packages[0] == "vite" && p.root.uses("vite") != "" && p.Has(m.path("index.html"))
+		if m.uses(f.packages...) != "" || inherited {
+			return f.read(p, m)
+		}
+	}
+	return framework{}
+}
+
+// buildFlag returns the value of an option in the script "build"; "" for none.
+func (p *project) buildFlag(m *manifest, names ...string) string {
+	for _, c := range p.commands(m, m.Scripts["build"]) {
+		for n, word := range c.words {
+			switch flag, value, joined := strings.Cut(word, "="); {
+			case !slices.Contains(names, flag):
+			case joined:
+				return value
+			case n+1 < len(c.words):
+				return c.words[n+1]
+			}
+		}
+	}
+	return ""
+}
+
+func (p *project) vite(m *manifest) framework {
+	_, config := p.config(m, "vite.config")
+	root := option(config, "root")
+	if !p.Has(m.path(path.Join(root, "index.html"))) {
+		root = "" // the key belongs to something else
+	}
+	if !p.Has(m.path(path.Join(root, "index.html"))) {
+		return framework{} // a library, or the assets of a server
+	}
+	dir := path.Join(root, cmp.Or(p.buildFlag(m, "--outDir"), option(config, "outDir"), "dist"))
+	if absolute := group(absoluteOutDir, config); absolute != "" {
+		dir = absolute
+	}
+	site := singlePage(dir, cmp.Or(p.buildFlag(m, "--base"), option(config, "base")))
+	return framework{name: "Vite", build: "vite build", site: site}
+}
+
+var absoluteOutDir = regexp.MustCompile(`outDir:[^\n]*(?:__dirname|import\.meta\.dirname),\s*["']([^"'\n]*)["']\s*\)`)
+
+func (p *project) nest(m *manifest) framework {
+	f := framework{name: "NestJS", build: "nest build", start: "node dist/main.js"}
+	if m.Scripts["start:prod"] != "" {
+		f.script = "start:prod"
+	}
+	return f
+}
+
+func (p *project) next(m *manifest) framework {
+	f := framework{name: "Next.js", build: "next build", variables: []string{"NEXT_TELEMETRY_DISABLED", "1"}}
+	_, config := p.config(m, "next.config")
+	if option(config, "output") == "export" {
+		f.site = pages(cmp.Or(option(config, "distDir"), "out"), option(config, "basePath"))
+	} else {
+		f.start = "next start"
+	}
+	return f
+}
+
+func nitro(name, build string) framework {
+	return framework{name: name, build: build, start: "node .output/server/index.mjs", bundle: ".output"}
+}
+
+func (p *project) nuxt(m *manifest) framework {
+	f := nitro("Nuxt", "nuxt build")
+	if major, known := majorOf(m.all()["nuxt"]); known && major < 3 {
+		f.start, f.bundle = "nuxt start", ""
+	} else if strings.Contains(m.Scripts["build"], " generate") {
+		f.start, f.bundle, f.site = "", "", pages(".output/public", "")
+	}
+	f.variables = []string{"NUXT_TELEMETRY_DISABLED", "1"}
+	return f
+}
+
+func (p *project) astro(m *manifest) framework {
+	f := framework{name: "Astro", build: "astro build", variables: []string{"ASTRO_TELEMETRY_DISABLED", "1"}}
+	name, config := p.config(m, "astro.config")
+	dir := cmp.Or(option(config, "outDir"), "dist")
+	if strings.Contains(config, "@astrojs/node") {
+		f.start = detect.Line("node %s", path.Join(dir, "server/entry.mjs"))
+		return f
+	}
+	if strings.Contains(config, "adapter:") {
+		p.Warn(p.Find(name, "adapter:"), "this adapter makes no server for Node; to get one: npx astro add node")
+	}
+	f.site = pages(dir, option(config, "base"))
+	return f
+}
+
+var svelteAdapter = regexp.MustCompile(`@sveltejs/adapter-(\w+)`)
+
+func (p *project) svelteKit(m *manifest) framework {
+	f := framework{name: "SvelteKit", build: "vite build"}
+	name, config := p.config(m, "svelte.config")
+	if name == "" {
+		name, config = p.config(m, "vite.config")
+	}
+	switch at := p.Find(name, "@sveltejs/adapter-"); group(svelteAdapter, config) {
+	case "static":
+		f.site = pages(cmp.Or(option(config, "pages"), "build"), option(config, "base"))
+		f.site.SinglePage = option(config, "fallback") == "index.html"
+		return f
+	case "auto": // it takes adapter-node where it finds the variable of Google's buildpacks
+		f.variables = []string{"GCP_BUILDPACKS", "true"}
+		p.Note(at, "adapter-auto installs adapter-node in each build; use @sveltejs/adapter-node to save time")
+	case "node", "":
+	default:
+		p.Warn(at, "this adapter makes no server for Node; use @sveltejs/adapter-node")
+	}
+	f.start = detect.Line("node %s", path.Join(cmp.Or(option(config, "out"), "build"), "index.js"))
+	return f
+}
+
+func (p *project) remix(m *manifest) framework {
+	f := framework{name: "Remix", build: "remix vite:build", start: "remix-serve build/server/index.js"}
+	if name, config := p.config(m, "vite.config"); name == "" {
+		f.build, f.start = "remix build", "remix-serve build/index.js"
+	} else if option(config, "ssr") == "false" {
+		f.start, f.site = "", singlePage("build/client", "")
+	}
+	return f
+}
+
+func (p *project) reactRouter(m *manifest) framework {
+	f := framework{name: "React Router", build: "react-router build"}
+	_, config := p.config(m, "react-router.config")
+	if dir := cmp.Or(option(config, "buildDirectory"), "build"); option(config, "ssr") == "false" {
+		f.site = singlePage(path.Join(dir, "client"), option(config, "basename"))
+	} else {
+		f.start = detect.Line("react-router-serve %s", path.Join(dir, "server/index.js"))
+	}
+	return f
+}
+
+func (p *project) tanStack(m *manifest) framework {
+	if m.uses("nitro", "nitropack", "vinxi", "@tanstack/nitro-v2-vite-plugin") != "" {
+		return nitro("TanStack Start", "vite build")
+	}
+	// Without Nitro the build only exports a handler. The folder of srvx starts at that file.
+	return framework{
+		name: "TanStack Start", build: "vite build",
+		start: "srvx --prod -s ../client dist/server/server.js", program: "srvx@0.11",
+	}
+}
+
+// angular reads angular.json (angular.dev, "Angular workspace configuration").
+func (p *project) angular(m *manifest) framework {
+	type target struct {
+		Builder string
+		Options struct {
+			OutputPath, SSR      any // a text or an object
+			BaseHref, OutputMode string
+		}
+	}
+	var workspace struct {
+		Projects map[string]struct {
+			ProjectType        string
+			Architect, Targets struct{ Build target }
+		}
+	}
+	p.JSON(m.path("angular.json"), &workspace)
+	for _, name := range slices.Sorted(maps.Keys(workspace.Projects)) {
+		project := workspace.Projects[name]
+		build := project.Architect.Build
+		if build.Builder == "" {
+			build = project.Targets.Build
+		}
+		if project.ProjectType == "library" || build.Builder == "" {
+			continue
+		}
+		dir, browser := path.Join("dist", name), "browser"
+		switch output := build.Options.OutputPath.(type) {
+		case string:
+			dir = output
+		case map[string]any:
+			dir, _ = output["base"].(string)
+			if text, is := output["browser"].(string); is {
+				browser = text
+			}
+		}
+		f := framework{
+			name: "Angular", build: detect.Line("ng build %s", name),
+			variables: []string{"NG_CLI_ANALYTICS", "false"},
+		}
+		switch {
+		case !strings.HasSuffix(build.Builder, ":application"):
+			f.site = singlePage(dir, build.Options.BaseHref)
+		case build.Options.SSR != nil && build.Options.SSR != false && build.Options.OutputMode != "static":
+			f.start = detect.Line("node %s", path.Join(dir, "server/server.mjs"))
+		default:
+			f.site = singlePage(path.Join(dir, browser), build.Options.BaseHref)
+		}
+		return f
+	}
+	return framework{}
+}

@@ -1,0 +1,231 @@
+package node
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// hookNames are the scripts of a package that an installation runs, in their order.
+var hookNames = []string{"preinstall", "install", "postinstall", "prepublish", "prepare"}
+
+var (
+	// developerHook matches commands that only set up a developer's machine.
+	developerHook = regexp.MustCompile(`^(husky|lefthook|simple-git-hooks|is-ci|only-allow|git config|` +
+		`echo|true|exit 0|node \.husky/|opencollective)`)
+	// buildHook matches commands that write only the files of the project.
+	buildHook = regexp.MustCompile(`^(nux[ti] (prepare|build)|svelte-kit sync|astro sync|react-router typegen|tsc|` +
+		`(vite|next|ng|nest|react-scripts) build|webpack|fumadocs-mdx|panda codegen)\b`)
+	localPath = regexp.MustCompile(`^(?:(?:file|link|portal):(.*)|(\.\.?/.*))`)
+)
+
+// installation says how the dependencies are installed.
+type installation struct {
+	// sourceFirst is set if it needs more of the project than its manifests.
+	sourceFirst bool
+	// removed are the hooks of the root that do not run with it, because the source is not there yet.
+	removed []string
+	// later are the lines that run those of them that matter, once it is there.
+	later []string
+	// hooked is set if a hook may need devDependencies, and may change node_modules.
+	hooked bool
+}
+
+func (p *project) planInstallation() (i installation) {
+	only := func(all []command, patterns ...*regexp.Regexp) bool {
+		return !slices.ContainsFunc(all, func(c command) bool {
+			return !slices.ContainsFunc(patterns, func(r *regexp.Regexp) bool { return r.MatchString(c.String()) })
+		})
+	}
+	// Yarn 2 runs nothing if the source brings back a lock file that is out of date.
+	i.sourceFirst = p.manager.berry() && p.manager.lock != "" && !p.manager.frozen
+	// npm 6 has no command "pkg", which also reads only JSON.
+	removable := !i.sourceFirst && p.version.major >= 16 && p.root.file == "package.json"
+	for _, m := range p.packages() {
+		for _, name := range hookNames {
+			if m.Scripts[name] == "" {
+				continue
+			}
+			all := p.commands(m, m.Scripts[name])
+			if m != p.root || !removable || name == "preinstall" && !only(all, developerHook) {
+				i.sourceFirst, i.hooked = true, true
+				continue
+			}
+			if i.removed = append(i.removed, name); !only(all, developerHook) && name != "prepublish" {
+				i.later = append(i.later, p.runLine(name))
+				i.hooked = i.hooked || !only(all, developerHook, buildHook)
+			}
+		}
+		// A manager links only the programs that exist.
+		i.sourceFirst = p.hasLocalPath(m) || i.sourceFirst || m != p.root && m.Bin != nil ||
+			p.Has(m.path("binding.gyp")) ||
+			strings.Contains(p.Text(m.file), `"injected"`)
+	}
+	i.sourceFirst = i.sourceFirst || strings.Contains(p.Text(pnpmWorkspace), "injectWorkspacePackages: true") ||
+		strings.Contains(p.Text(".yarnrc"), "yarn-offline-mirror")
+	return i
+}
+
+// hasLocalPath reports whether a package depends on a file or folder. It fails for one outside of the project.
+func (p *project) hasLocalPath(m *manifest) (has bool) {
+	all := m.all()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		found := localPath.FindStringSubmatch(all[name])
+		if found == nil {
+			continue
+		}
+		if target := m.path(found[1] + found[2]); target != "." && !p.Has(target) && !p.HasDir(target) {
+			p.Warn(p.at(m, name), "%s is not among the files of the project, so the build lacks %s; move it there",
+				target, name)
+		}
+		has = true
+	}
+	return has
+}
+
+var patchFile = regexp.MustCompile(`[\w@./+-]+\.patch\b`)
+
+// copyManifests returns the steps that copy what the installation reads.
+func (p *project) copyManifests() detect.Step {
+	files := []string{p.root.file, p.manager.lock, ".npmrc"}
+	switch p.manager.tool {
+	case pnpm:
+		files = append(files, pnpmWorkspace, ".pnpmfile.cjs", ".pnpmfile.mjs")
+	case yarn:
+		files = append(files, ".yarnrc", ".yarnrc.yml")
+	case npm:
+	}
+	files = append(files, patchFile.FindAllString(p.Text(p.root.file)+p.Text(pnpmWorkspace), -1)...)
+	for _, m := range p.members {
+		files = append(files, m.file)
+	}
+	for n, name := range files {
+		files[n] = path.Clean(name)
+	}
+	return detect.Steps(
+		detect.CopyInPlace(slices.DeleteFunc(files, func(name string) bool { return !p.Has(name) })...),
+		detect.If(p.manager.tool == yarn && p.HasDir(".yarn"), detect.Copy(".yarn", ".yarn")))
+}
+
+// install returns the steps that install dependencies. With sourceFirst they copy the source too.
+func (p *project) install(i installation, s scope) detect.Step {
+	files, remove := p.copyManifests(), ""
+	if i.sourceFirst {
+		files = detect.Copy(".", ".")
+	}
+	if len(i.removed) > 0 {
+		remove = "npm pkg delete scripts." + strings.Join(i.removed, " scripts.")
+	}
+	return detect.Steps(files, p.runInstall(remove, s))
+}
+
+func (p *project) runInstall(before string, s scope) detect.Step {
+	headers := ""
+	if p.compiles() { // node-gyp would download the headers that the image has
+		headers = `export npm_config_nodedir="$(dirname "$(dirname "$(command -v node)")")"`
+	}
+	return detect.Run(before, headers, p.installLine(s), "rm -rf "+p.manager.caches())
+}
+
+// nativeModules compile themselves if their download of a binary fails, or always.
+var nativeModules = strings.Fields(`node-gyp nan node-addon-api bcrypt sqlite3 better-sqlite3 connect-sqlite3 node-sass
+	canvas pg-native libpq re2 node-pty isolated-vm zeromq node-rdkafka @discordjs/opus sodium
+	zlib-sync libxmljs libxmljs2`)
+
+var (
+	lockedNative = regexp.MustCompile(`(?m)(node_modules/|^ {0,2}"?/?)(nan|prebuild-install)["@/]`)
+	gitRange     = regexp.MustCompile(`^(git[+:@]|github:|gitlab:|bitbucket:|[\w-]+/[\w.-]+(#.*)?$|https:.*\.git\b)`)
+)
+
+// compiles reports whether the installation may need a compiler.
+func (p *project) compiles() bool {
+	m, _ := p.user(nativeModules...)
+	return m != nil || p.Has("binding.gyp") || lockedNative.MatchString(p.Text(p.manager.lock))
+}
+
+// needsGit reports whether a dependency is a git repository.
+func (p *project) needsGit() bool {
+	return strings.Contains(p.Text(p.manager.lock), `"git+`) ||
+		slices.ContainsFunc(p.packages(), func(m *manifest) bool {
+			return slices.ContainsFunc(slices.Collect(maps.Values(m.all())), gitRange.MatchString)
+		})
+}
+
+// systemPackages has the Debian packages that a dependency needs to run, and to be compiled.
+var systemPackages = []struct {
+	packages   []string
+	run, build string
+}{
+	{[]string{"prisma", "@prisma/client"}, "openssl", ""},
+	{[]string{"pg-native", "libpq"}, "libpq5", "libpq-dev"},
+	{[]string{"fluent-ffmpeg"}, "ffmpeg", ""},
+	{
+		[]string{"canvas"},
+		"libcairo2 libpangocairo-1.0-0 libjpeg62-turbo librsvg2-2",
+		"libcairo2-dev libpango1.0-dev libjpeg-dev librsvg2-dev",
+	},
+}
+
+// debianPackages returns the packages that the program needs, and those that its compilation needs. The full image
+// of Node has the latter.
+func (p *project) debianPackages() (run, build []string) {
+	for _, s := range systemPackages {
+		if m, _ := p.user(s.packages...); m != nil {
+			run, build = append(run, strings.Fields(s.run)...), append(build, strings.Fields(s.build)...)
+		}
+	}
+	return run, build
+}
+
+var (
+	// programPackages has the packages whose program has another name.
+	programPackages = map[string]string{
+		"tsc": "typescript", "nest": "@nestjs/cli", "ng": "@angular/cli", "sequelize": "sequelize-cli",
+		"babel-node": "@babel/node", "remix-serve": "@remix-run/serve", "react-router-serve": "@react-router/serve",
+		"pm2-runtime": "pm2", "dotenv": "dotenv-cli", "strapi": "@strapi/strapi", "sirv": "sirv-cli",
+	}
+	systemPrograms = []string{"node", "cd", "echo", "export", "mkdir", "sleep", "true", "srvx"}
+	// topImport matches an import that runs whenever its file is loaded.
+	topImport = regexp.MustCompile(`(?m)^(?:import\s[^'"\n]*|\}\s*from\s*|` +
+		`(?:(?:const|let|var)\s[^\n]*?)?require\(\s*)['"]((?:@[\w.-]+/)?[\w.-]+)`)
+	toolFile = regexp.MustCompile(`(^|/)(scripts?|tools|cypress)/|` +
+		`(?i)(\.conf(ig)?|\.setup|gulpfile|gruntfile|rc|test|webpack[\w.]*)\.\w+$`)
+)
+
+// needsDevDependencies reports whether commands that run in the image may need a devDependency.
+func (p *project) needsDevDependencies(commands []command, built bool) bool {
+	onlyDev := func(name string) bool {
+		m, _ := p.user(name)
+		return m != nil && !slices.ContainsFunc(p.running(), func(m *manifest) bool { return m.needs(name) != "" })
+	}
+	for _, c := range commands {
+		program := c.words[0]
+		if name, known := programPackages[program]; known && c.in.uses(name)+p.root.uses(name) != "" {
+			program = name
+		}
+		// An unknown program may come from any package. ts-node also needs the compiler, and the types.
+		if !slices.Contains(systemPrograms, program) && c.in.needs(program)+p.root.needs(program) == "" ||
+			program == "ts-node" ||
+			slices.ContainsFunc(c.words[1:],
+				func(word string) bool { return onlyDev(word) || onlyDev(path.Dir(word)) }) {
+			return true
+		}
+	}
+	// Next.js loads its settings at each start, with the compiler if they are TypeScript.
+	name, text := p.config(p.app, "next.config")
+	if strings.HasSuffix(name, "ts") && onlyDev("typescript") {
+		return true
+	}
+	for _, c := range commands {
+		text += p.Code(p.fileOf(c))
+	}
+	return slices.ContainsFunc(topImport.FindAllStringSubmatch(text, -1),
+		func(found []string) bool { return onlyDev(found[1]) }) ||
+		!built && slices.ContainsFunc(p.Search(topImport, ".js", ".mjs", ".cjs"), func(m detect.Match) bool {
+			return !toolFile.MatchString(m.At.File) && onlyDev(m.Groups[1])
+		})
+}

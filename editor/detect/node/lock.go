@@ -1,0 +1,130 @@
+package node
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/Masterminds/semver/v3"
+	"go.yaml.in/yaml/v4"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// locked returns the dependencies that a lock file has for a package, with the ranges that it was made for.
+type locked func(m *manifest) map[string]string
+
+// lockAgrees reports whether the lock file was made for the present dependencies. If not, it adds a finding.
+func (p *project) lockAgrees(pm manager) bool {
+	if at := p.Find(pm.lock, "\n<<<<<<< "); at.Line > 0 {
+		p.Fail(detect.Place{File: pm.lock, Line: at.Line + 1},
+			"a merge left a conflict; run %s install, and commit the result", pm.tool)
+	}
+	read := map[tool]func(string) locked{npm: p.npmLock, pnpm: p.pnpmLock, yarn: p.yarnLock}[pm.tool](pm.lock)
+	for _, m := range p.packages() {
+		want, have := m.all(), read(m)
+		for _, name := range slices.Sorted(maps.Keys(want)) {
+			if got, has := have[name]; !has || got != want[name] && !p.overridden(name) {
+				p.Note(p.at(m, name), "%s lacks %s %s, so versions may change with each build; run %s install, "+
+					"and commit the result", pm.lock, name, want[name], pm.tool)
+				return false
+			}
+		}
+		// Only pnpm refuses a lock file that has more.
+		if pm.tool == pnpm && len(have) > len(want) && !strings.Contains(p.Text(m.file), "peerDependencies") {
+			p.Note(detect.Place{File: pm.lock}, "it has packages that %s no longer names; run pnpm install, "+
+				"and commit the result", m.file)
+			return false
+		}
+	}
+	return true
+}
+
+var overrides = regexp.MustCompile(`(?s)\b(?:overrides|resolutions)"?:(.*)`)
+
+// overridden reports whether the project may replace the range of a dependency.
+func (p *project) overridden(name string) bool {
+	return strings.Contains(group(overrides, p.Text(p.root.file))+group(overrides, p.Text(pnpmWorkspace)), name)
+}
+
+// npmLock reads a package-lock.json. Format 1 has no ranges, so there a version stands for those that allow it.
+func (p *project) npmLock(name string) locked {
+	var lock struct {
+		Packages     map[string]*manifest
+		Dependencies map[string]struct{ Version string }
+	}
+	p.JSON(name, &lock)
+	return func(m *manifest) map[string]string {
+		if entry := lock.Packages[strings.TrimPrefix(m.dir, ".")]; entry != nil {
+			return entry.all()
+		}
+		have := m.all()
+		maps.DeleteFunc(have, func(name, wanted string) bool {
+			entry, has := lock.Dependencies[name]
+			allowed, badRange := semver.NewConstraint(wanted)
+			got, badVersion := semver.NewVersion(entry.Version)
+			return !has || badRange == nil && badVersion == nil && !allowed.Check(got)
+		})
+		return have
+	}
+}
+
+// pnpmImporter is a package of the project in a pnpm-lock.yaml. Formats before 6 have the ranges in Specifiers.
+type pnpmImporter struct {
+	Specifiers   map[string]string `yaml:"specifiers"`
+	Dependencies map[string]any    `yaml:"dependencies"`
+	Dev          map[string]any    `yaml:"devDependencies"`
+	Optional     map[string]any    `yaml:"optionalDependencies"`
+}
+
+// pnpmLock reads a pnpm-lock.yaml (github.com/pnpm/spec). Without a workspace, formats before 9 have no importers.
+func (p *project) pnpmLock(name string) locked {
+	documents := strings.Split(p.Text(name), "\n---\n")
+	head, _, _ := strings.Cut(documents[len(documents)-1], "\npackages:")
+	var lock struct {
+		Root      pnpmImporter            `yaml:",inline"`
+		Importers map[string]pnpmImporter `yaml:"importers"`
+	}
+	if yaml.Unmarshal([]byte(head), &lock) != nil {
+		p.Fail(detect.Place{File: name}, "this is no lock file of pnpm; delete it, and run pnpm install")
+	}
+	return func(m *manifest) map[string]string {
+		importer, has := lock.Importers[m.dir]
+		if !has && m == p.root {
+			importer = lock.Root
+		}
+		have := map[string]string{}
+		maps.Copy(have, importer.Specifiers)
+		for _, entries := range []map[string]any{importer.Dev, importer.Dependencies, importer.Optional} {
+			for name, entry := range entries {
+				if fields, is := entry.(map[string]any); is {
+					have[name], _ = fields["specifier"].(string)
+				}
+			}
+		}
+		return have
+	}
+}
+
+// yarnLock reads a yarn.lock. Each entry begins with a line of the NAME@RANGE that it stands for.
+func (p *project) yarnLock(name string) locked {
+	entries := map[string]bool{}
+	for line := range strings.Lines(p.Text(name)) {
+		if line, found := strings.CutSuffix(line, ":\n"); found && !strings.HasPrefix(line, " ") {
+			for entry := range strings.SplitSeq(strings.ReplaceAll(line, `"`, ""), ", ") {
+				entry, _, _ = strings.Cut(entry, "::") // what follows names the package that has a local path
+				entries[entry] = true
+			}
+		}
+	}
+	return func(m *manifest) map[string]string {
+		have := m.all()
+		maps.DeleteFunc(have, func(name, wanted string) bool {
+			member := slices.ContainsFunc(p.members, func(m *manifest) bool { return m.Name == name })
+			return !entries[name+"@"+wanted] && !entries[name+"@npm:"+wanted] && !member && !p.overridden(name) &&
+				!strings.HasPrefix(wanted, "catalog:")
+		})
+		return have
+	}
+}

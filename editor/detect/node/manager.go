@@ -1,0 +1,257 @@
+package node
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// tool is the program of a package manager.
+type tool string
+
+const (
+	npm  tool = "npm"
+	pnpm tool = "pnpm"
+	yarn tool = "yarn"
+)
+
+var tools = []tool{pnpm, yarn, npm}
+
+var lockFiles = map[tool][]string{
+	pnpm: {"pnpm-lock.yaml"},
+	yarn: {"yarn.lock"},
+	npm:  {"npm-shrinkwrap.json", "package-lock.json"},
+}
+
+// manager is the package manager of a project.
+type manager struct {
+	tool  tool
+	major uint64
+	// install is the package that provides it, with its range; "" for the npm of the image.
+	install string
+	// lock is its lock file; "" for none.
+	lock string
+	// frozen is set if the lock file agrees with the manifests.
+	frozen bool
+}
+
+// berry reports whether it is Yarn 2 or later, which shares little with Yarn 1.
+func (m manager) berry() bool { return m.tool == yarn && m.major > 1 }
+
+func (p *project) chooseManager() manager {
+	t, wanted := p.declaredManager()
+	for _, other := range tools {
+		switch lock := p.First(lockFiles[other]...); {
+		case lock == "":
+		case t == "":
+			t = other
+		case t != other:
+			p.Note(detect.Place{File: lock}, "it is not used, because %s installs the dependencies; "+
+				`delete it, or name %s as "packageManager" in package.json`, t, other)
+		}
+	}
+	if t == "" {
+		t = p.managerWithoutLock()
+	}
+	m := manager{tool: t, lock: p.First(lockFiles[t]...)}
+	key := "packageManager"
+	if wanted == "" {
+		wanted, key = cmp.Or(p.root.Volta[string(t)], p.root.Engines[string(t)]), string(t)
+	}
+	usual := p.usualMajor(m)
+	m.major = usual
+	if wanted != "" {
+		at := slices.IndexFunc(majorsFrom(usual), func(major uint64) bool { return allowsMajor(wanted, major) })
+		if at < 0 {
+			p.Fail(p.at(p.root, key), "%q is no version of %s; write one such as %d.0.0", wanted, t, usual)
+			return m
+		}
+		m.major = majorsFrom(usual)[at]
+	}
+	if _, single := majorOf(wanted); !single {
+		wanted = strconv.FormatUint(m.major, 10)
+	}
+	_, inexact := semver.StrictNewVersion(wanted)
+	switch {
+	case t == npm && (m.major == usual && inexact != nil || m.major < 6):
+		m.major = usual
+	case m.berry() && yarnPath.MatchString(p.Text(".yarnrc.yml")):
+		m.install = "yarn@1" // it starts the release that the project has
+	case m.berry():
+		m.install = "@yarnpkg/cli-dist@" + wanted
+	default:
+		m.install = string(t) + "@" + wanted
+	}
+	m.frozen = m.lock != "" && p.lockAgrees(m)
+	return m
+}
+
+// majorsFrom returns a major version, then the newer ones, then the older ones.
+func majorsFrom(first uint64) (majors []uint64) {
+	for n := range uint64(8) {
+		majors = append(majors, first+n)
+	}
+	for n := range first {
+		majors = append(majors, first-1-n)
+	}
+	return majors
+}
+
+// declaredManager returns the manager that the manifest names, and its version.
+func (p *project) declaredManager() (tool, string) {
+	name, wanted, _ := strings.Cut(p.root.PackageManager, "@")
+	if name == "" {
+		name, wanted = p.root.DevEngines.PackageManager.Name, p.root.DevEngines.PackageManager.Version
+	}
+	if name != "" && !slices.Contains(tools, tool(name)) {
+		p.Warn(p.at(p.root, "packageManager"), "%s is not supported, so Node builds and runs the project; "+
+			"if that fails, write a Dockerfile", name)
+		return "", ""
+	}
+	wanted, _, _ = strings.Cut(wanted, "+") // a hash follows
+	return tool(name), wanted
+}
+
+func (p *project) managerWithoutLock() tool {
+	if lock := p.First("bun.lock", "bun.lockb"); lock != "" {
+		p.Note(detect.Place{File: lock},
+			"Bun is not supported, so its versions are not used; commit a package-lock.json")
+	}
+	switch {
+	case p.root.Engines["pnpm"] != "" || p.Has(pnpmWorkspace) || p.root.file != "package.json":
+		return pnpm
+	case p.root.Engines["yarn"] != "" || p.Has(".yarnrc.yml"):
+		return yarn
+	}
+	return npm
+}
+
+var (
+	yarnPath    = regexp.MustCompile(`(?m)^yarnPath:\s*["']?(?:\S*yarn-(\d+)\.)?`)
+	yarnFormat  = regexp.MustCompile(`(?m)^__metadata:\n\s+version: (\d+)`)
+	pnpmFormat  = regexp.MustCompile(`(?m)^lockfileVersion: ['"]?([\d.]+)`)
+	pnpm10Keys  = regexp.MustCompile(`(only|ignored)BuiltDependencies|allowBuilds|minimumReleaseAge|(?m)^overrides:`)
+	pnpmFormats = map[string]uint64{"5.1": 6, "5.2": 6, "5.3": 6, "5.4": 7, "6.0": 8, "6.1": 8}
+	yarnFormats = map[string]uint64{"4": 2, "5": 3, "6": 3}
+)
+
+// usualMajor returns the major version of a manager that fits its lock file and Node.
+func (p *project) usualMajor(m manager) uint64 {
+	switch m.tool {
+	case npm:
+		return bundledNPM(p.version.major)
+	case pnpm:
+		major := uint64(9) // since 10, the scripts of dependencies run only if the project lists them
+		if pnpm10Keys.MatchString(p.Text(p.root.file) + p.Text(pnpmWorkspace)) {
+			major = 10
+		}
+		if strings.HasPrefix(p.Text(m.lock), "---\n") { // the lock file has two documents
+			major = 11
+		}
+		return cmp.Or(pnpmFormats[group(pnpmFormat, p.Text(m.lock))], major)
+	}
+	if major, known := majorOf(group(yarnPath, p.Text(".yarnrc.yml"))); known {
+		return major
+	}
+	if format := group(yarnFormat, p.Text(m.lock)); format != "" || m.lock == "" && p.Has(".yarnrc.yml") {
+		return cmp.Or(yarnFormats[format], 4)
+	}
+	return 1
+}
+
+// bundledNPM returns the major version of the npm that comes with one of Node.
+func bundledNPM(node uint64) uint64 {
+	switch {
+	case node >= 24:
+		return 11
+	case node >= 18:
+		return 10
+	case node >= 16:
+		return 8
+	}
+	return 6
+}
+
+// group returns the first group of the first match in a text; "" for none.
+func group(pattern *regexp.Regexp, text string) string {
+	if found := pattern.FindStringSubmatch(text); found != nil {
+		return found[1]
+	}
+	return ""
+}
+
+var nodeLinker = regexp.MustCompile(`(?m)^nodeLinker:\s*["']?(node-modules|pnpm)`)
+
+// plugAndPlay reports whether there is no node_modules, so that only programs that Yarn starts find their packages.
+func (p *project) plugAndPlay() bool {
+	return p.manager.berry() && !nodeLinker.MatchString(p.Text(".yarnrc.yml"))
+}
+
+// scope says which dependencies are installed.
+type scope int
+
+const (
+	everything scope = iota
+	production
+	// rest adds the devDependencies to those of production.
+	rest
+)
+
+// installLine returns the command that installs dependencies.
+func (p *project) installLine(s scope) string {
+	m := p.manager
+	words := []string{string(m.tool), "install"}
+	add := func(condition bool, word string) {
+		if condition {
+			words = append(words, word)
+		}
+	}
+	switch {
+	case m.tool == npm:
+		if m.frozen && s != rest {
+			words[1] = "ci"
+		}
+		add(s == production && m.major > 6, "--omit=dev")
+		add(s == production && m.major <= 6, "--production")
+		// npm 6, which wrote such a file, did not install peer dependencies.
+		add(m.major > 6 && npmFormat1.MatchString(p.Text(m.lock)), "--legacy-peer-deps")
+		add(true, "--no-audit --no-fund")
+	case m.tool == pnpm:
+		words[0] = "CI=true pnpm" // without a terminal, it cannot ask whether to replace node_modules
+		add(s == production, "--prod")
+		add(m.frozen, "--frozen-lockfile")
+		add(!m.frozen, "--no-frozen-lockfile")
+	case m.berry():
+		add(m.frozen, "--immutable")
+	default:
+		add(s == production, "--production")
+		add(m.frozen, "--frozen-lockfile")
+	}
+	return strings.Join(words, " ")
+}
+
+var npmFormat1 = regexp.MustCompile(`"lockfileVersion":\s*1\b`)
+
+// caches returns the folders in which the manager keeps what it downloads.
+func (m manager) caches() string {
+	return map[tool]string{npm: "~/.npm", pnpm: "~/.local/share/pnpm", yarn: "~/.yarn"}[m.tool] + " ~/.cache"
+}
+
+// variables returns the settings of the manager, as names and values in turn.
+func (m manager) variables() []string {
+	switch {
+	case m.berry(): // the packages stay in the project, where Plug'n'Play reads them
+		return []string{"YARN_ENABLE_GLOBAL_CACHE", "false", "YARN_ENABLE_TELEMETRY", "false"}
+	case m.tool == yarn: // it would refuse a newer patch of Node
+		return []string{"YARN_IGNORE_ENGINES", "true"}
+	case m.tool == pnpm && m.major >= 11: // it would install before it runs a script
+		return []string{"pnpm_config_verify_deps_before_run", "false"}
+	}
+	return nil
+}

@@ -1,0 +1,222 @@
+package node
+
+import (
+	"encoding/json"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// manifestNames are the names of a manifest. Only pnpm reads the last two.
+var manifestNames = []string{"package.json", "package.json5", "package.yaml"}
+
+const pnpmWorkspace = "pnpm-workspace.yaml"
+
+// manifest is a package.json (docs.npmjs.com, "package.json").
+type manifest struct {
+	file, dir string
+
+	Name, Main, Homepage, PackageManager                string
+	Scripts, Engines, Volta                             map[string]string
+	Dependencies, DevDependencies, OptionalDependencies map[string]string
+	DevEngines                                          struct {
+		Runtime, PackageManager struct{ Name, Version string }
+	}
+	Bin any
+	// Workspaces is a list of patterns, or an object that has it as "packages".
+	Workspaces json.RawMessage
+}
+
+// all returns the dependencies of every kind with their ranges.
+func (m *manifest) all() map[string]string {
+	all := map[string]string{}
+	maps.Copy(all, m.DevDependencies)
+	maps.Copy(all, m.Dependencies)
+	maps.Copy(all, m.OptionalDependencies)
+	return all
+}
+
+// uses returns the first of some packages that is a dependency of any kind; "" for none.
+func (m *manifest) uses(names ...string) string { return firstKey(m.all(), names) }
+
+// needs is uses without the devDependencies.
+func (m *manifest) needs(names ...string) string {
+	if name := firstKey(m.Dependencies, names); name != "" {
+		return name
+	}
+	return firstKey(m.OptionalDependencies, names)
+}
+
+func firstKey(in map[string]string, names []string) string {
+	for _, name := range names {
+		if _, has := in[name]; has {
+			return name
+		}
+	}
+	return ""
+}
+
+// path returns the name that a file of the package has in the project.
+func (m *manifest) path(name string) string { return path.Join(m.dir, name) }
+
+// at returns the line of a key or a dependency.
+func (p *project) at(m *manifest, key string) detect.Place {
+	if at := p.Find(m.file, `"`+key+`"`); at.Line > 0 {
+		return at
+	}
+	return p.Find(m.file, key)
+}
+
+// manifestIn returns the manifest of a folder; nil for none.
+func (p *project) manifestIn(dir string) *manifest {
+	if m, known := p.manifests[dir]; known {
+		return m
+	}
+	for _, name := range manifestNames {
+		m := &manifest{file: path.Join(dir, name), dir: dir}
+		switch {
+		case !p.Has(m.file):
+			continue
+		case name == "package.json":
+			p.JSON(m.file, m)
+		case name == "package.json5":
+			p.decodeYAML(m.file, json5AsYAML(p.Text(m.file)), m)
+		default:
+			p.decodeYAML(m.file, p.Text(m.file), m)
+		}
+		p.manifests[dir] = m
+		return m
+	}
+	return nil
+}
+
+// decodeYAML decodes the text of a file by the rules of encoding/json.
+func (p *project) decodeYAML(name, text string, into any) {
+	var value map[string]any
+	if err := yaml.Unmarshal([]byte(text), &value); err != nil {
+		p.Fail(detect.Place{File: name}, "this cannot be read: %s", strings.Join(strings.Fields(err.Error()), " "))
+	} else if data, err := json.Marshal(value); err == nil {
+		_ = json.Unmarshal(data, into) // a value of an unexpected type is left out
+	}
+}
+
+var json5Token = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|//[^\n]*|/\*.*?\*/|[:\t]`)
+
+// requote turns the inside of single quotes into that of double quotes.
+var requote = strings.NewReplacer(`\\`, `\\`, `\'`, `'`, `\"`, `\"`, `"`, `\"`)
+
+// json5AsYAML returns JSON5 in the flow style of YAML, which also has bare keys and final commas. It keeps the lines.
+func json5AsYAML(text string) string {
+	return json5Token.ReplaceAllStringFunc(text, func(token string) string {
+		switch token[0] {
+		case '"':
+			return token
+		case '\'':
+			return `"` + requote.Replace(token[1:len(token)-1]) + `"`
+		case ':':
+			return ": "
+		}
+		return " " + strings.Repeat("\n", strings.Count(token, "\n"))
+	})
+}
+
+// readWorkspace returns the packages of the workspace, without its root.
+func (p *project) readWorkspace() (members []*manifest) {
+	var workspace struct{ Packages []string }
+	if p.Has(pnpmWorkspace) {
+		p.decodeYAML(pnpmWorkspace, p.Text(pnpmWorkspace), &workspace)
+	} else if json.Unmarshal(p.root.Workspaces, &workspace.Packages) != nil {
+		_ = json.Unmarshal(p.root.Workspaces, &workspace) // any other value names no packages
+	}
+	if len(workspace.Packages) == 0 {
+		return nil
+	}
+	for _, file := range p.Files {
+		dir := path.Dir(file)
+		if dir == "." || !slices.Contains(manifestNames, path.Base(file)) || strings.Contains(file, "node_modules/") {
+			continue
+		}
+		member := false
+		for _, pattern := range workspace.Packages {
+			if pattern, excluded := strings.CutPrefix(pattern, "!"); matches(pattern, dir) {
+				member = !excluded
+			}
+		}
+		if member && p.manifestIn(dir).file == file {
+			members = append(members, p.manifestIn(dir))
+		}
+	}
+	return members
+}
+
+var wildcards = strings.NewReplacer(`\*\*/`, `(.*/)?`, `/\*\*`, `(/.*)?`, `\*\*`, `.*`, `\*`, `[^/]*`,
+	`\{`, `(`, `,`, `|`, `\}`, `)`)
+
+// matches reports whether a folder matches a pattern with *, ** and braces.
+func matches(pattern, dir string) bool {
+	// A malformed pattern matches nothing.
+	matched, _ := regexp.MatchString("^("+wildcards.Replace(regexp.QuoteMeta(path.Clean(pattern)))+")$", dir)
+	return matched
+}
+
+// packages returns the root and the members of its workspace.
+func (p *project) packages() []*manifest { return append([]*manifest{p.root}, p.members...) }
+
+// withLibraries returns the members of the workspace that a package depends on, each after its own, then the package.
+func (p *project) withLibraries(m *manifest) (sorted []*manifest) {
+	seen := map[*manifest]bool{}
+	var visit func(*manifest)
+	visit = func(m *manifest) {
+		seen[m] = true
+		dependencies := m.all()
+		for _, other := range p.members {
+			if _, uses := dependencies[other.Name]; uses && !seen[other] {
+				visit(other)
+			}
+		}
+		sorted = append(sorted, m)
+	}
+	visit(m)
+	return sorted
+}
+
+// user returns the first package of the workspace that uses one of some packages, and that one.
+func (p *project) user(names ...string) (*manifest, string) {
+	for _, m := range append([]*manifest{p.app}, p.packages()...) {
+		if name := m.uses(names...); name != "" {
+			return m, name
+		}
+	}
+	return nil, ""
+}
+
+// config returns the name of a package's file of settings in JavaScript or TypeScript, such as "vite.config", and its
+// text without the lines that are comments.
+func (p *project) config(m *manifest, stem string) (name, text string) {
+	for _, suffix := range []string{".js", ".mjs", ".cjs", ".ts", ".mts"} {
+		if name := m.path(stem + suffix); p.Has(name) {
+			return name, commentLine.ReplaceAllString(p.Text(name), "")
+		}
+	}
+	return "", ""
+}
+
+var commentLine = regexp.MustCompile(`(?m)^[ \t]*(//|/?\*).*`)
+
+// constant matches a text in quotes, which may be a path from the folder of its file, or a truth value.
+const constant = `(?:(?:path\.)?(?:resolve|join)\(\s*__dirname,\s*)?(?:"([^"\n]*)"|'([^'\n]*)'|(true|false)\b)`
+
+// option returns the first value of a key in such settings that is a constant; "" for none.
+func option(text, key string) string {
+	found := regexp.MustCompile(`\b` + key + `["']?\s*:\s*` + constant).FindStringSubmatch(text)
+	if found == nil {
+		return ""
+	}
+	return found[1] + found[2] + found[3]
+}

@@ -1,0 +1,198 @@
+// Package node describes projects with a package.json.
+package node
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/static"
+)
+
+// Language is the language of projects that npm, pnpm or Yarn installs.
+var Language = detect.Language{
+	Name:      "Node",
+	Manifests: manifestNames,
+	Programs:  []string{"node", "npm", "npx", "pnpm", "yarn", "next", "nodemon", "tsx", "ts-node"},
+	Describe:  describe,
+}
+
+// project is a project with what is known about it so far.
+type project struct {
+	*detect.Project
+	manifests map[string]*manifest // by their folders
+
+	root    *manifest
+	members []*manifest
+	// app is the package that runs. entry is the one whose scripts build and start it: the same, or the root.
+	app, entry *manifest
+	framework  framework
+	version    version
+	manager    manager
+}
+
+// usualPort is the port that most programs for Node take without PORT.
+const usualPort = 3000
+
+func describe(files *detect.Project) *detect.Description {
+	p := &project{Project: files, manifests: map[string]*manifest{}}
+	p.root = p.manifestIn(".")
+	p.members = p.readWorkspace()
+	p.chooseApp()
+	p.framework = p.frameworkOf(p.app)
+	site := p.site()
+	if site != nil && p.isFinished(site) {
+		return site.Describe(p.Project)
+	}
+	p.version = p.chooseVersion()
+	p.manager = p.chooseManager()
+	p.WarnUnlessUTF8(p.root.file, string(p.manager.tool))
+	summary := []string{"Node " + p.version.tag, string(p.manager.tool)}
+	if p.framework.name != "" {
+		summary = append(summary, p.framework.name)
+	}
+	var d *detect.Description
+	if site != nil {
+		d = p.describeSite(site)
+	} else {
+		d = p.describeProgram()
+	}
+	d.Summary = append(summary, d.Summary...)
+	return d
+}
+
+// isFinished reports whether the project has the pages of a site as they are served, so that Node is only for tools.
+func (p *project) isFinished(site *static.Site) bool {
+	return p.framework.name == "" && p.buildScript(p.entry) == "" && (site.Dir == "." || p.HasDir(site.Dir)) &&
+		!strings.Contains(p.Code(path.Join(site.Dir, "index.html")), "node_modules/")
+}
+
+func (p *project) describeSite(site *static.Site) *detect.Description {
+	if site.Dir == ".." || strings.HasPrefix(site.Dir, "../") {
+		p.Fail(detect.Place{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
+	}
+	i, lines := p.planInstallation(), p.buildLines(nil)
+	if site.Dir == "." && !strings.Contains(p.Code("index.html"), "node_modules/") {
+		lines = append(lines, detect.Line("rm -rf %s", path.Join(detect.AppDir, "node_modules")))
+	}
+	stage := p.stage("build", true, p.install(i, everything), p.build(i, lines))
+	site.Build = &stage
+	return site.Describe(p.Project)
+}
+
+func (p *project) describeProgram() *detect.Description {
+	d := &detect.Description{Port: usualPort, Start: p.startLine()}
+	p.addServices(d)
+	lines := p.Commands()
+	if len(p.Processes) == 0 {
+		start := p.commands(p.root, relative(cmp.Or(p.Start, d.Start)))
+		d.Release = p.releaseLine(start)
+		lines = []string{cmp.Or(p.Start, d.Start), d.Release}
+		if d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1]); d.Worker {
+			p.Note(detect.Place{File: p.app.file}, "nothing seems to listen, so the program runs as a worker; "+
+				"if it serves HTTP, add a Procfile with the line: web: %s", d.Start)
+		}
+	} else {
+		d.Release = p.releaseLine(p.commands(p.root, strings.Join(lines, ";")))
+	}
+	var commands []command
+	for _, line := range lines {
+		commands = append(commands, p.commands(p.root, relative(line))...)
+	}
+	p.checkCommands(lines, commands)
+	build := p.buildLines(commands)
+	d.Stages = p.programStages(lines, commands, build)
+	d.Installs = len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm || p.planInstallation().hooked ||
+		len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0 ||
+		p.hasDevDependencies() && p.needsDevDependencies(commands, false)
+	return d
+}
+
+// relative returns a line of inFolder with a folder that commands can follow.
+func relative(line string) string { return strings.ReplaceAll(line, "cd "+detect.AppDir+"/", "cd ") }
+
+// checkCommands adds findings about commands that will not run well.
+func (p *project) checkCommands(lines []string, commands []command) {
+	for _, c := range commands {
+		switch at := p.Find(c.in.file, c.String()); {
+		case developmentServer.MatchString(c.String()):
+			p.Note(at, "%q is meant for development; start the result of the build instead", c)
+		case c.words[0] == "bun" || c.words[0] == "deno":
+			p.Fail(at, "%s is not supported; start the program with node, or write a Dockerfile", c.words[0])
+		}
+	}
+	for _, line := range lines {
+		if p.plugAndPlay() && line != "" && !strings.Contains(line, "yarn ") {
+			p.Warn(detect.Place{File: p.manager.lock},
+				"with Plug'n'Play, only Yarn finds the packages; write: yarn %s", line)
+		}
+	}
+}
+
+// buildScript returns the name of the script that builds a package; "" for none.
+func (p *project) buildScript(m *manifest) string {
+	return firstKey(m.Scripts, []string{"heroku-postbuild", "build"})
+}
+
+// buildLines returns the lines that build the program that some commands run.
+func (p *project) buildLines(commands []command) (lines []string) {
+	dir := "."
+	add := func(m *manifest, line string) {
+		if m.dir != dir {
+			dir, line = m.dir, detect.Line("cd %s && ", path.Join(detect.AppDir, m.dir))+line
+		}
+		lines = append(lines, line)
+	}
+	if m, schema := p.prismaSchema(); m != nil {
+		if _, config := p.config(m, "prisma.config"); prismaVariable.MatchString(config) {
+			// Prisma 7 wants the variable for each command, also for those that do not connect.
+			url := group(prismaProvider, p.Text(schema)) + "://unused"
+			lines = append(lines, detect.Line("export %s=%s", group(prismaVariable, config), url))
+		}
+		add(m, p.programLine("prisma generate"))
+	}
+	targets := p.withLibraries(p.app)
+	if p.buildScript(p.root) != "" && (p.entry == p.root || p.buildScript(p.app)+p.framework.build == "") {
+		targets = []*manifest{p.root}
+	} else if p.app == p.root {
+		targets = p.buildOrder(commands)
+	}
+	for _, m := range targets {
+		missing := slices.ContainsFunc(commands, func(c command) bool {
+			return p.fileOf(c) != "" && !p.Has(p.fileOf(c))
+		})
+		switch script := p.buildScript(m); {
+		case script != "":
+			add(m, p.runLine(script))
+			if runs(p.commands(m, m.Scripts[script]), migration) {
+				p.Warn(p.at(m, script), "the build has no database; migrate in a Procfile, as release: COMMAND")
+			}
+		case m == p.app && p.framework.build != "" && (p.framework.site == nil || commands == nil):
+			add(m, p.programLine(p.framework.build))
+		case m == p.app && missing && m.uses("typescript") != "":
+			add(m, p.programLine("tsc"))
+		}
+	}
+	return lines
+}
+
+// buildOrder returns the members that the root depends on or that commands name, each after its libraries, and
+// then the root.
+func (p *project) buildOrder(commands []command) (sorted []*manifest) {
+	var all []*manifest
+	for _, m := range p.members {
+		if slices.ContainsFunc(commands, func(c command) bool {
+			return c.in == m || strings.Contains(c.String(), m.dir+"/")
+		}) {
+			all = append(all, p.withLibraries(m)...)
+		}
+	}
+	for _, m := range append(all, p.withLibraries(p.root)...) {
+		if !slices.Contains(sorted, m) {
+			sorted = append(sorted, m)
+		}
+	}
+	return sorted
+}

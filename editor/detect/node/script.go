@@ -1,0 +1,181 @@
+package node
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// command is a program that a script runs.
+type command struct {
+	// in is the package in whose folder it runs.
+	in *manifest
+	// words are the program and its arguments, without variables and wrappers such as npx.
+	words []string
+}
+
+func (c command) String() string { return strings.Join(c.words, " ") }
+
+var (
+	separator  = regexp.MustCompile(`&&|\|\||[;|&()\n]`)
+	assignment = regexp.MustCompile(`^\w+=`)
+	wrappers   = []string{"exec", "env", "cross-env", "npx", "-y", "--yes"}
+)
+
+// wordsOf returns the words of a simple command, from its program on.
+func wordsOf(text string) []string {
+	words := strings.Fields(strings.NewReplacer(`"`, "", "'", "").Replace(text))
+	for len(words) > 0 && (assignment.MatchString(words[0]) || slices.Contains(wrappers, words[0])) {
+		words = words[1:]
+	}
+	if len(words) > 0 {
+		words[0] = path.Base(words[0])
+	}
+	return words
+}
+
+// commands returns what a line runs in a package, with the scripts that it calls. It is no shell, so the result
+// only serves to recognise programs.
+func (p *project) commands(m *manifest, line string) (all []command) {
+	type script struct {
+		in   *manifest
+		name string
+	}
+	seen := map[script]bool{}
+	var visit func(*manifest, string)
+	visit = func(m *manifest, line string) {
+		for _, text := range separator.Split(line, -1) {
+			words := wordsOf(text)
+			switch in, name, _ := p.call(m, words); {
+			case len(words) == 0:
+			case len(words) == 2 && words[0] == "cd" && p.manifestIn(m.path(words[1])) != nil:
+				m = p.manifestIn(m.path(words[1]))
+			case in == nil:
+				all = append(all, command{m, words})
+			case !seen[script{in, name}]:
+				seen[script{in, name}] = true
+				visit(in, in.Scripts["pre"+name]+";"+in.Scripts[name])
+			}
+		}
+	}
+	visit(m, line)
+	return all
+}
+
+// runs reports whether one of some commands matches a pattern.
+func runs(all []command, pattern *regexp.Regexp) bool {
+	return slices.ContainsFunc(all, func(c command) bool { return pattern.MatchString(c.String()) })
+}
+
+// selectors are the options by which the managers run a script of another package.
+var selectors = []string{"--prefix", "--cwd", "-C", "--dir", "--filter", "-F", "--workspace", "-w", "workspace"}
+
+// call returns the script that words call through a manager, and its package; nil for none. plain is set if
+// there are no other arguments.
+func (p *project) call(m *manifest, words []string) (in *manifest, script string, plain bool) {
+	if len(words) < 2 || !slices.Contains(tools, tool(words[0])) {
+		return nil, "", false
+	}
+	plain = true
+	for n := 1; n < len(words) && m != nil; n++ {
+		switch flag, value, joined := strings.Cut(words[n], "="); {
+		case slices.Contains(selectors, flag) && (joined || n+1 < len(words)):
+			if !joined {
+				n++
+				value = words[n]
+			}
+			m = p.selected(m, value)
+		case flag == "run" || flag == "run-script":
+		case script == "" && !strings.HasPrefix(flag, "-"):
+			script = words[n]
+		default:
+			plain = false
+		}
+	}
+	if m == nil || m.Scripts[script] == "" || script == "install" {
+		return nil, "", false
+	}
+	return m, script, plain
+}
+
+// selected returns the package with a name, or in a folder below another one; nil for none.
+func (p *project) selected(from *manifest, name string) *manifest {
+	if at := slices.IndexFunc(p.members, func(m *manifest) bool { return m.Name == name }); at >= 0 {
+		return p.members[at]
+	}
+	return p.manifestIn(from.path(name))
+}
+
+var (
+	// simpleChain matches commands that are joined by && and have no other syntax.
+	simpleChain = regexp.MustCompile(`^[\w ./@:=,+$-]+(&&[\w ./@:=,+$-]+)*$`)
+	// managerVariable matches the variables that a manager sets for a script.
+	managerVariable = regexp.MustCompile(`\bnpm_(package|config|lifecycle|execpath)`)
+)
+
+// direct returns a line that does what a script does, in the folder of its package. Where it can, it leaves the
+// manager out, because not all of them pass on the signal to stop and wait for the program.
+func (p *project) direct(m *manifest, script string) string {
+	if p.plugAndPlay() || len(p.Search(managerVariable)) > 0 {
+		return p.runLine(script)
+	}
+	return p.inline(m, script, 5)
+}
+
+func (p *project) inline(m *manifest, script string, depth int) string {
+	line := strings.TrimSpace(m.Scripts[script])
+	if depth == 0 || m.Scripts["post"+script] != "" || managerVariable.MatchString(line) {
+		return p.runLine(script)
+	}
+	if simpleChain.MatchString(line) {
+		line = p.inlineLast(m, strings.Split(line, "&&"), depth)
+	}
+	if m.Scripts["pre"+script] != "" {
+		line = p.runLine("pre"+script) + " && " + line
+	}
+	return line
+}
+
+// inlineLast joins commands, and replaces a call of a script at their end by that script.
+func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
+	for n := range chain {
+		chain[n] = strings.TrimSpace(chain[n])
+		if dir, found := strings.CutPrefix(chain[n], "cd "); found && m != nil {
+			m = p.manifestIn(m.path(dir))
+		}
+	}
+	last := &chain[len(chain)-1]
+	if rest, found := strings.CutPrefix(*last, "cross-env "); found { // it is for Windows, and often a devDependency
+		*last = rest
+	}
+	if in, script, plain := p.call(m, strings.Fields(*last)); plain {
+		if *last = p.inline(in, script, depth-1); in != m {
+			*last = detect.Line("cd %s && ", path.Join(detect.AppDir, in.dir)) + *last
+		}
+	}
+	return strings.Join(chain, " && ")
+}
+
+// runLine returns the line by which the manager runs a script.
+func (p *project) runLine(script string) string {
+	return detect.Line("%s run %s", string(p.manager.tool), script)
+}
+
+// programLine returns a line that runs a program of the dependencies, or node.
+func (p *project) programLine(line string) string {
+	if p.plugAndPlay() {
+		return "yarn " + line
+	}
+	return line
+}
+
+// inFolder returns a line that runs another one in the folder of a package.
+func inFolder(m *manifest, line string) string {
+	if m.dir == "." || line == "" {
+		return line
+	}
+	return detect.Line("cd %s && ", path.Join(detect.AppDir, m.dir)) + line
+}

@@ -1,0 +1,148 @@
+package node
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// prefix is the folder of the package manager. The user can write to it, and it comes before that of the image.
+const prefix = "/home/" + detect.AppUser + "/.local"
+
+// needsTools reports whether the installation needs the full image, which has compilers and git.
+func (p *project) needsTools() bool { return p.compiles() || p.needsGit() }
+
+// stage returns a stage with Node and the manager, then some steps. installs is set if they install dependencies.
+func (p *project) stage(name string, installs bool, steps ...detect.Step) detect.Stage {
+	s := detect.Stage{From: "node:" + p.version.tag, Name: name, Fallback: []string{"nodejs", "npm"}}
+	run, build := p.debianPackages()
+	if installs && p.needsTools() {
+		s.Fallback = slices.Concat(s.Fallback, []string{"libnode-dev", "g++", "make", "python3", "git"}, build)
+		run = nil
+	} else if p.version.tag == "16" && len(run) > 0 { // the usual image is of Debian 10, whose packages have moved
+		s.From += "-bookworm-slim"
+	} else {
+		s.From += "-slim"
+	}
+	var global, dirs []string
+	for _, name := range []string{p.manager.install, p.framework.program} {
+		if name != "" {
+			global, dirs = append(global, name), []string{prefix + "/bin"}
+		}
+	}
+	for _, m := range slices.Compact([]*manifest{p.app, p.root}) {
+		dirs = append(dirs, path.Join(detect.AppDir, m.dir, "node_modules/.bin"))
+	}
+	s.Steps = append([]detect.Step{
+		detect.Apt(run...),
+		detect.AsAppUser(),
+		detect.Path(dirs...),
+		detect.Env(slices.Concat(p.manager.variables(), p.framework.variables)...),
+		detect.If(len(global) > 0, detect.Run(
+			detect.Line("npm install --global --prefix ~/.local"+strings.Repeat(" %s", len(global)), global...),
+			"rm -rf ~/.npm")),
+	}, steps...)
+	return s
+}
+
+// build returns the steps that copy the source, and run the hooks and some lines.
+func (p *project) build(i installation, lines []string) detect.Step {
+	lines = slices.Concat(i.later, lines)
+	if p.version.legacySSL && len(lines) > 0 {
+		lines = append([]string{"export NODE_OPTIONS=--openssl-legacy-provider"}, lines...)
+	}
+	// The second copy brings back the hooks of package.json.
+	return detect.Steps(detect.If(!i.sourceFirst || len(i.removed) > 0, detect.Copy(".", ".")), detect.Run(lines...))
+}
+
+// cleanLine returns the line that removes the caches of the build, and on request the dependencies.
+func (p *project) cleanLine(dependencies bool) string {
+	words := []string{"rm -rf", p.manager.caches()}
+	add := func(condition bool, format, dir string) {
+		if word := detect.Line(format, path.Join(detect.AppDir, dir)); condition && !slices.Contains(words, word) {
+			words = append(words, word)
+		}
+	}
+	add(p.app.uses("next") != "", "%s/.next/cache", p.app.dir)
+	add(p.Has(p.app.path("angular.json")), "%s/.angular", p.app.dir)
+	add(p.Has("turbo.json"), "%s/.turbo", ".")
+	add(p.Has("nx.json"), "%s/.nx", ".")
+	add(dependencies, "%s/node_modules", ".")
+	for _, m := range p.members {
+		add(dependencies, "%s/*/node_modules", path.Dir(m.dir))
+	}
+	return strings.Join(words, " ")
+}
+
+func (p *project) hasDevDependencies() bool {
+	return slices.ContainsFunc(p.packages(), func(m *manifest) bool { return len(m.DevDependencies) > 0 })
+}
+
+// programStages returns the stages of a program that some lines run, with their commands, and that others build.
+func (p *project) programStages(lines []string, commands []command, build []string) []detect.Stage {
+	i := p.planInstallation()
+	builds := len(build)+len(i.later) > 0
+	settings := []string{"NODE_ENV", "production", "HOST", "0.0.0.0"}
+	managed := slices.ContainsFunc(strings.Fields(strings.Join(lines, " ")), func(word string) bool {
+		return slices.Contains(tools, tool(word))
+	})
+	if managed { // a manager passes the signal to stop to its shell; bash becomes the program, which sh does not
+		settings = append(settings, "npm_config_script_shell", "/bin/bash")
+	}
+	env := detect.Env(settings...)
+
+	bundle := p.app.path(p.framework.bundle)
+	outside := func(c command) bool {
+		return len(c.words) != 2 || c.words[0] != "node" || !strings.HasPrefix(c.in.path(c.words[1]), bundle+"/")
+	}
+	if p.framework.bundle != "" && !managed && !slices.ContainsFunc(commands, outside) {
+		plain := *p
+		plain.manager = manager{}
+		return []detect.Stage{
+			p.stage("build", true, p.install(i, everything), p.build(i, build)),
+			plain.stage("", false, detect.CopyFrom("build", path.Join(detect.AppDir, bundle), bundle), env),
+		}
+	}
+
+	prisma, _ := p.prismaSchema() // its client is generated into node_modules
+	s := production
+	if !p.hasDevDependencies() || p.manager.berry() || i.hooked || prisma != nil || builds && i.sourceFirst ||
+		p.needsDevDependencies(commands, builds) {
+		s = everything
+	}
+	if builds && s == production {
+		return p.separateBuild(i, build, env)
+	}
+	if builds {
+		build = append(build, p.cleanLine(false))
+	}
+	switch install, source := p.install(i, s), p.build(i, build); {
+	case !p.needsTools():
+		return []detect.Stage{p.stage("", true, install, source, env)}
+	case builds || i.sourceFirst:
+		return []detect.Stage{p.stage("build", true, install, source), p.stage("", false, copyApp("build"), env)}
+	default:
+		return []detect.Stage{
+			p.stage("dependencies", true, install), p.stage("", false, copyApp("dependencies"), source, env),
+		}
+	}
+}
+
+func copyApp(stage string) detect.Step { return detect.CopyFrom(stage, detect.AppDir, ".") }
+
+// separateBuild returns stages in which only the build has the devDependencies.
+func (p *project) separateBuild(i installation, build []string, env detect.Step) []detect.Stage {
+	last := detect.Stage{From: "dependencies", Steps: []detect.Step{copyApp("build"), env}}
+	if p.needsTools() {
+		last = p.stage("", false, copyApp("dependencies"), copyApp("build"), env)
+	}
+	return []detect.Stage{
+		p.stage("dependencies", true, p.install(i, production)),
+		{From: "dependencies", Name: "build", Steps: []detect.Step{
+			p.runInstall("", rest), p.build(i, append(build, p.cleanLine(true))),
+		}},
+		last,
+	}
+}

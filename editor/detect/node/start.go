@@ -1,0 +1,199 @@
+package node
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/static"
+)
+
+var (
+	// developmentServer matches the commands that serve for a developer, or that build at each start.
+	developmentServer = regexp.MustCompile(`^(vite( (dev|serve|preview)\b.*| -.*)?|(next|nuxt)( -.*)?|` +
+		`(next|nuxt|nuxi|astro|remix|react-router|vinxi|svelte-kit) (dev|vite:dev|preview)\b.*|` +
+		`(react-scripts|react-app-rewired|craco|docusaurus|nest) start\b.*|gatsby (develop|serve)\b.*|` +
+		`(ng|vue-cli-service|webpack|webpack-cli|docusaurus) serve\b.*|webpack-dev-server\b.*|` +
+		`parcel( (serve\b|-|\S*\.html).*)?|eleventy .*--serve.*)$`)
+	// frameworkServer matches the servers of frameworks that can also make pages without one.
+	frameworkServer = regexp.MustCompile(`^(next start|react-router-serve|remix-serve)\b`)
+	// fileServers serve a folder.
+	fileServers = []string{"serve", "http-server", "live-server", "lite-server", "browser-sync", "sirv"}
+	// taskRunners start all applications of a workspace.
+	taskRunners = []string{"turbo", "nx", "lerna", "pnpm", "yarn", "npm"}
+	// interpreters run a file of the project.
+	interpreters = []string{"node", "nodemon", "ts-node", "tsx", "babel-node"}
+	// watcher matches a script that only restarts a file when it changes, and then outlives its crash.
+	watcher = regexp.MustCompile(`^nodemon( [\w./-]*[\w]/www| [\w.][\w./-]*\.[cm]?js)$`)
+)
+
+// servers are packages that listen for their users.
+var servers = strings.Fields(`express fastify koa hono @hapi/hapi hapi restify polka h3 micro connect sails egg
+	@nestjs/core @adonisjs/core @feathersjs/feathers @loopback/core loopback @strapi/strapi @keystone-6/core
+	@apollo/server apollo-server graphql-yoga socket.io ws json-server parse-server probot @slack/bolt`)
+
+// lastCommand returns the command with which the script "start" of a package ends. It has no words if there is none.
+func (p *project) lastCommand(m *manifest) command {
+	all := p.commands(m, m.Scripts["start"])
+	if len(all) == 0 {
+		return command{in: m}
+	}
+	return all[len(all)-1]
+}
+
+// chooseApp sets the package that runs, and the one whose scripts build and start it.
+func (p *project) chooseApp() {
+	p.app, p.entry = p.root, p.root
+	last := p.lastCommand(p.root)
+	runner := len(last.words) > 0 && slices.Contains(taskRunners, last.words[0])
+	if p.App == "" && (len(p.Commands()) > 0 || len(last.words) > 0 && !runner) {
+		if slices.Contains(p.members, last.in) {
+			p.app = last.in
+		}
+		return
+	}
+	var apps, examples []string
+	for _, m := range p.members {
+		imported := slices.ContainsFunc(p.members, func(other *manifest) bool { return other.uses(m.Name) != "" })
+		starts := m.Scripts["start"] != "" || p.frameworkOf(m).name != "" ||
+			m.needs(servers...) != "" && p.mainFile(m) != ""
+		switch {
+		case !starts || imported && m.dir != p.App:
+		case sideFolder.MatchString(m.dir):
+			examples = append(examples, m.dir)
+		default:
+			apps = append(apps, m.dir)
+		}
+	}
+	// Nx has the frameworks of all applications among the dependencies of the root.
+	own := p.frameworkOf(p.root).name != "" && !p.Has("nx.json")
+	if apps = append(apps, examples...); len(apps) > 0 && (p.App != "" || !own) {
+		p.app = p.manifestIn(p.ChooseApp(detect.Place{File: p.root.file}, apps))
+		p.entry = p.app
+	}
+}
+
+var sideFolder = regexp.MustCompile(`(^|/)(docs?|examples?|playground|storybook|e2e|tests?)(/|$)`)
+
+// site returns the pages of a project that needs no server of its own; nil for any other.
+func (p *project) site() *static.Site {
+	last := p.lastCommand(p.entry)
+	serves := len(last.words) > 0 && slices.Contains(fileServers, last.words[0])
+	switch {
+	case len(p.Commands()) > 0:
+		return nil
+	case len(last.words) == 0 && p.app.needs(servers...) != "" && p.mainFile(p.app) != "":
+		return nil
+	case len(last.words) > 0 && !serves && !developmentServer.MatchString(last.String()) &&
+		!frameworkServer.MatchString(last.String()):
+		return nil
+	case p.framework.site != nil:
+		site := *p.framework.site
+		root, _ := static.Root(p.Project)
+		site.Dir = cmp.Or(root, p.app.path(site.Dir))
+		return &site
+	case p.framework.name != "" || serves && p.app.needs(last.words[0]) != "":
+		return nil
+	case serves && len(last.words) > 1:
+		single := slices.Contains(last.words, "-s") && last.words[0] != "http-server" ||
+			slices.Contains(last.words, "--single")
+		for _, word := range last.words[1:] {
+			if dir := last.in.path(word); dir == "." || p.HasDir(dir) || buildFolder.MatchString(dir) {
+				return &static.Site{Dir: dir, SinglePage: single}
+			}
+		}
+	}
+	if root, _ := static.Root(p.Project); root != "" && p.buildScript(p.root) != "" {
+		return &static.Site{Dir: root}
+	}
+	dir, main := static.Folder(p.Project), p.mainFile(p.app)
+	// The main file is a program unless the page loads it.
+	program := main != "" && !strings.Contains(p.Code(path.Join(dir, "index.html")), path.Base(main)) &&
+		(len(p.app.Dependencies) > 0 || listens.MatchString(p.Code(main)))
+	if dir == "" || len(last.words) == 0 && program {
+		return nil
+	}
+	return &static.Site{Dir: dir}
+}
+
+var buildFolder = regexp.MustCompile(`(^|/)(dist|build|out|public|_site)(/|$)`)
+
+// startLine returns the line that starts the program, from the root of the project; "" if it is not known.
+func (p *project) startLine() string {
+	last, f := p.lastCommand(p.entry), p.framework
+	forDevelopers := developmentServer.MatchString(last.String())
+	switch script := p.entry.Scripts["start"]; {
+	case (script == "" || forDevelopers) && f.script != "":
+		return inFolder(p.app, p.direct(p.app, f.script))
+	case (script == "" || forDevelopers) && f.start != "":
+		return inFolder(p.app, p.programLine(f.start))
+	case watcher.MatchString(script):
+		return inFolder(p.entry, p.programLine("node"+group(watcher, script)))
+	case script != "":
+		return inFolder(p.entry, p.direct(p.entry, "start"))
+	}
+	main := p.mainFile(p.app)
+	if main == "" {
+		return ""
+	}
+	program := "node"
+	if strings.HasSuffix(main, "ts") { // without these, Node 22.18 and later strip the types
+		program = cmp.Or(p.app.uses("tsx", "ts-node"), program)
+	}
+	name := strings.TrimPrefix(main, p.app.dir+"/")
+	if strings.HasPrefix(name, "-") {
+		name = "./" + name
+	}
+	return inFolder(p.app, p.programLine(detect.Line("%s %s", program, name)))
+}
+
+// mainFile returns the file that starts a package without a script; "" for none.
+func (p *project) mainFile(m *manifest) string {
+	if main := m.path(m.Main); m.Main != "" {
+		if name := p.First(main, main+".js", main+"/index.js"); name != "" {
+			return name
+		}
+		if (m.Scripts["build"] != "" || p.Has(m.path("tsconfig.json"))) && compiled.MatchString(main) {
+			return main
+		}
+	}
+	for _, suffix := range []string{".js", ".mjs", ".cjs", ".ts"} {
+		for _, stem := range strings.Fields("server index app main src/server src/index src/app src/main") {
+			if p.Has(m.path(stem + suffix)) {
+				return m.path(stem + suffix)
+			}
+		}
+	}
+	return ""
+}
+
+var compiled = regexp.MustCompile(`(^|/)(dist|build|lib|out)/`)
+
+// fileOf returns the file that a command interprets, which may be a result of the build; "" for any other command.
+func (p *project) fileOf(c command) string {
+	if len(c.words) < 2 || !slices.Contains(interpreters, c.words[0]) {
+		return ""
+	}
+	for _, word := range c.words[1:] {
+		name := c.in.path(word)
+		if found := p.First(name, name+".js", path.Join(name, "index.js")); found != "" || compiled.MatchString(name) {
+			return cmp.Or(found, name)
+		}
+	}
+	return ""
+}
+
+var listens = regexp.MustCompile(`\blisten\b|create(Secure)?Server|\bserve\(|\bPORT\b`)
+
+// isWorker reports whether it is clear that a command serves nothing.
+func (p *project) isWorker(c command) bool {
+	file := p.fileOf(c)
+	if m, _ := p.user(servers...); m != nil || file == "" || p.framework.name != "" {
+		return false
+	}
+	sources := []string{".js", ".mjs", ".cjs", ".ts", ".mts"}
+	return !listens.MatchString(p.Code(file)) && len(p.Search(listens, sources...)) == 0
+}

@@ -1,0 +1,172 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// lastMinor has the newest minor version of each major version of Node (nodejs.org/dist). Those that still get
+// releases, and the next ones, have some room, so that a project may be newer than this table.
+var lastMinor = map[uint64]uint64{
+	0: 12, 4: 9, 5: 12, 6: 17, 7: 10, 8: 17, 9: 11, 10: 24, 11: 15, 12: 22, 13: 14, 14: 21, 15: 14, 16: 20, 17: 9,
+	18: 20, 19: 9, 20: 20, 21: 7, 22: 30, 23: 11, 24: 35, 25: 9, 26: 35, 27: 35, 28: 35,
+}
+
+// preferred has the major versions in the order in which a range gets them: those with long-term support first.
+var preferred = []uint64{
+	24, 26, 22, 20, 18, 16, 14, 12, 10, 25, 23, 21, 19, 17, 15, 13, 11, 27, 28, 9, 8, 7, 6, 5, 4, 0,
+}
+
+// oldestMajor is the first version whose npm has "ci". The images of older ones have a format that Docker dropped.
+const oldestMajor = 10
+
+// aliases has the names that nvm and asdf have for versions.
+var aliases = map[string]string{
+	"*": "*", "lts": "*", "system": "*", "default": "*", "node": "26", "latest": "26", "current": "26", "stable": "26",
+	"argon": "4", "boron": "6", "carbon": "8", "dubnium": "10", "erbium": "12", "fermium": "14", "gallium": "16",
+	"hydrogen": "18", "iron": "20", "jod": "22", "krypton": "24",
+}
+
+// oldPins names the newest Node with which old major versions of a package still build or load.
+var oldPins = []struct {
+	name       string
+	upTo, node uint64
+}{
+	{"gulp", 3, 10},
+	{"node-sass", 5, 14},
+	{"node-sass", 7, 16},
+	{"node-sass", 9, 18},
+	{"webpack", 4, 16},
+	{"react-scripts", 4, 16},
+	{"@vue/cli-service", 4, 16},
+	{"parcel-bundler", 1, 16},
+	{"next", 11, 16},
+	{"nuxt", 2, 16},
+	{"gatsby", 3, 16},
+	{"@angular/core", 14, 16},
+	{"@angular/core", 16, 18},
+	{"bcrypt", 3, 12},
+	{"sqlite3", 4, 12},
+	{"better-sqlite3", 7, 16},
+	{"better-sqlite3", 9, 20},
+	{"better-sqlite3", 11, 22},
+	{"canvas", 2, 20},
+}
+
+// version is the version of Node that a project gets.
+type version struct {
+	major uint64
+	// tag is the version as the image names it: "24", "22.19" or "22.19.0".
+	tag string
+	// legacySSL is set if the build has a webpack that needs MD4, which Node has only on request since 17.
+	legacySSL bool
+}
+
+// declaredVersion returns the range of Node that the project declares, and its place.
+func (p *project) declaredVersion() (string, detect.Place) {
+	if text, at := p.Declared([]string{".nvmrc", ".node-version", p.app.path(".nvmrc")}, "nodejs", "node"); text != "" {
+		return text, at
+	}
+	for _, m := range []*manifest{p.root, p.app} {
+		text := cmp.Or(m.Volta["node"], m.Engines["node"])
+		if m.DevEngines.Runtime.Name == "node" {
+			text = cmp.Or(text, m.DevEngines.Runtime.Version)
+		}
+		if strings.TrimSpace(text) != "" {
+			return text, p.at(m, "node")
+		}
+	}
+	return "*", detect.Place{File: p.root.file}
+}
+
+func (p *project) chooseVersion() version {
+	text, at := p.declaredVersion()
+	wanted := cmp.Or(aliases[strings.TrimPrefix(strings.ToLower(text), "lts/")], text)
+	allowed, err := semver.NewConstraint(wanted)
+	if err != nil {
+		p.Fail(at, "%q is no version of Node; write one such as %d, or a range such as >=22", text, preferred[0])
+		return version{}
+	}
+	pin, age, pinned := p.oldPin()
+	for _, major := range append([]uint64{age}, preferred...) {
+		minor, exists := newestMinor(allowed, major, lastMinor[major])
+		if !exists {
+			continue
+		}
+		v := version{major: max(major, oldestMajor)}
+		v.tag, v.legacySSL = strconv.FormatUint(v.major, 10), age <= 16 && major > 16
+		exact, err := semver.StrictNewVersion(strings.TrimLeft(wanted, "=v"))
+		switch {
+		case major < oldestMajor:
+			p.Note(at, "Node %s is too old to be built, so Node %d is used; declare a version that you have tried",
+				text, oldestMajor)
+		case err == nil && engineStrict.MatchString(p.Text(".npmrc")+p.Text(pnpmWorkspace)):
+			v.tag = exact.String()
+		case minor < lastMinor[major]:
+			v.tag = fmt.Sprintf("%d.%d", major, minor)
+		}
+		if pin != "" && major == age {
+			p.Note(pinned, "Node %d is used, because %s is of that age; update it to get a newer Node", age, pin)
+		}
+		return v
+	}
+	p.Fail(at, "Node %s does not exist; write a version such as %d", text, preferred[0])
+	return version{}
+}
+
+var engineStrict = regexp.MustCompile(`(?m)^(engine-strict\s*=|engineStrict:)\s*true`)
+
+// oldPin returns the dependency that needs the oldest Node, that version, and its place. Without one, it returns
+// the usual version.
+func (p *project) oldPin() (pin string, node uint64, at detect.Place) {
+	node = preferred[0]
+	for _, old := range oldPins {
+		for _, m := range []*manifest{p.app, p.root} {
+			if major, known := majorOf(m.all()[old.name]); known && major <= old.upTo && old.node < node {
+				pin, node, at = fmt.Sprintf("%s %d", old.name, major), old.node, p.at(m, old.name)
+			}
+		}
+	}
+	return pin, node, at
+}
+
+var oneMajor = regexp.MustCompile(`^[~^=v ]*(\d+)[^| ]*$`)
+
+// majorOf returns the major version of a range that allows only one.
+func majorOf(text string) (uint64, bool) {
+	found := oneMajor.FindStringSubmatch(text)
+	if found == nil {
+		return 0, false
+	}
+	major, err := strconv.ParseUint(found[1], 10, 64)
+	return major, err == nil
+}
+
+// newestMinor returns the newest minor version, up to a last one, of which a range allows a patch.
+func newestMinor(allowed *semver.Constraints, major, last uint64) (uint64, bool) {
+	for n := range last + 1 {
+		for patch := range uint64(50) {
+			if allowed.Check(semver.New(major, last-n, patch, "", "")) {
+				return last - n, true
+			}
+		}
+	}
+	return 0, false
+}
+
+// allowsMajor reports whether a text is a range that allows a release of a major version.
+func allowsMajor(text string, major uint64) bool {
+	allowed, err := semver.NewConstraint(text)
+	if err != nil {
+		return false
+	}
+	_, allows := newestMinor(allowed, major, 60)
+	return allows
+}
