@@ -109,14 +109,8 @@ func (p *project) frameworkOf(m *manifest) framework {
 // buildFlag returns the value of an option in the script "build"; "" for none.
 func (p *project) buildFlag(m *manifest, names ...string) string {
 	for _, c := range p.commands(m, m.Scripts["build"]) {
-		for n, word := range c.words {
-			switch flag, value, joined := strings.Cut(word, "="); {
-			case !slices.Contains(names, flag):
-			case joined:
-				return value
-			case n+1 < len(c.words):
-				return c.words[n+1]
-			}
+		if value := c.flag(names...); value != "" {
+			return value
 		}
 	}
 	return ""

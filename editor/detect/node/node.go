@@ -4,6 +4,7 @@ package node
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -113,15 +114,22 @@ func (p *project) describeProgram() *detect.Description {
 // relative returns a line of inFolder with a folder that commands can follow.
 func relative(line string) string { return strings.ReplaceAll(line, "cd "+detect.AppDir+"/", "cd ") }
 
+var daemonizes = regexp.MustCompile(`^(pm2|forever) start\b`)
+
 // checkCommands adds findings about commands that will not run well.
 func (p *project) checkCommands(lines []string, commands []command) {
 	for _, c := range commands {
 		switch at := p.Find(c.in.file, c.String()); {
 		case developmentServer.MatchString(c.String()):
 			p.Note(at, "%q is meant for development; start the result of the build instead", c)
+		case daemonizes.MatchString(c.String()) && !slices.Contains(c.words, "--no-daemon"):
+			p.Warn(at, "%q goes to the background and ends; start the program with node", c)
 		case c.words[0] == "bun" || c.words[0] == "deno":
 			p.Fail(at, "%s is not supported; start the program with node, or write a Dockerfile", c.words[0])
 		}
+	}
+	if web := p.Processes[detect.WebProcess]; strings.HasPrefix(web, "yarn ") && !p.manager.berry() {
+		p.Note(p.Find("Procfile", web), "at a stop, Yarn 1 does not wait for open requests; name the program itself")
 	}
 	for _, line := range lines {
 		if p.plugAndPlay() && line != "" && !strings.Contains(line, "yarn ") {

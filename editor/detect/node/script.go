@@ -19,6 +19,20 @@ type command struct {
 
 func (c command) String() string { return strings.Join(c.words, " ") }
 
+// flag returns the value of the first option with one of some names; "" for none.
+func (c command) flag(names ...string) string {
+	for n, word := range c.words {
+		switch flag, value, joined := strings.Cut(word, "="); {
+		case !slices.Contains(names, flag):
+		case joined:
+			return value
+		case n+1 < len(c.words):
+			return c.words[n+1]
+		}
+	}
+	return ""
+}
+
 var (
 	separator  = regexp.MustCompile(`&&|\|\||[;|&()\n]`)
 	assignment = regexp.MustCompile(`^\w+=`)

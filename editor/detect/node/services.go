@@ -83,7 +83,9 @@ func (p *project) addServices(d *detect.Description) {
 }
 
 var (
-	migrationScripts = strings.Fields("migrate:deploy db:migrate:deploy db:migrate migrate migration:run migrate:latest")
+	migrationScripts = []string{
+		"migrate:deploy", "db:migrate:deploy", "db:migrate", "migrate", "migration:run", "migrate:latest",
+	}
 	// unsafeMigration matches commands that ask questions, write migrations or drop data.
 	unsafeMigration = regexp.MustCompile(
 		`\b(dev|reset|push|fresh|refresh|drop|undo|rollback|down|generate|seed|make)\b`)

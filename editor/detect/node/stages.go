@@ -89,9 +89,9 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 		return slices.Contains(tools, tool(word))
 	})
 	if managed { // a manager passes the signal to stop to its shell; bash becomes the program, which sh does not
-		settings = append(settings, "npm_config_script_shell", "/bin/bash")
+		settings = append(settings, "npm_config_script_shell", "/bin/bash", "npm_config_update_notifier", "false")
 	}
-	env := detect.Env(settings...)
+	env := detect.Steps(p.createEnvFiles(commands), detect.Env(settings...))
 
 	bundle := p.app.path(p.framework.bundle)
 	outside := func(c command) bool {
@@ -128,6 +128,18 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 			p.stage("dependencies", true, install), p.stage("", false, copyApp("dependencies"), source, env),
 		}
 	}
+}
+
+// createEnvFiles returns the step that creates the files of --env-file that git ignores, because Node ends without them.
+func (p *project) createEnvFiles(commands []command) detect.Step {
+	var lines []string
+	for _, c := range commands {
+		if name := c.flag("--env-file"); name != "" && !strings.Contains(name, "$") && !p.Has(c.in.path(name)) {
+			name = path.Join(detect.AppDir, c.in.path(name))
+			lines = append(lines, detect.Line("mkdir -p %s && touch %s", path.Dir(name), name))
+		}
+	}
+	return detect.Run(slices.Compact(lines)...)
 }
 
 func copyApp(stage string) detect.Step { return detect.CopyFrom(stage, detect.AppDir, ".") }

@@ -116,6 +116,10 @@ func (p *project) site() *static.Site {
 	if dir == "" || len(last.words) == 0 && program {
 		return nil
 	}
+	if script := p.buildScript(p.entry); script != "" {
+		p.Note(p.at(p.entry, script), "after the build, the folder %s is served; "+
+			"for another one, add a file Staticfile with the line: root: FOLDER", dir)
+	}
 	return &static.Site{Dir: dir}
 }
 
