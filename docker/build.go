@@ -32,6 +32,29 @@ type Build struct {
 	Args                      map[string]string
 	Secrets                   map[string]BuildSecret
 	Contexts                  map[string]string // the values of --build-context
+
+	// Text replaces the content of Dockerfile; "" for none.
+	Text string
+	// Whole is set if no ignore file applies to Context. It needs Text or Program.
+	Whole bool
+	// Program builds Context in place of a Dockerfile: image.BuilderRailpack or image.BuilderPack; "" for none.
+	Program string
+	// Replace has pairs of a text in the output of the builder, and what is shown in its place.
+	Replace []string
+}
+
+// files returns the context with the Dockerfile; nil if the builder fetches them.
+func (q Build) files() (*dockerfile.Context, error) {
+	if q.Whole {
+		return dockerfile.Whole(q.Context, q.Text), nil
+	} else if !filepath.IsAbs(q.Context) {
+		return nil, nil
+	}
+	files, err := dockerfile.Open(q.Context, q.Dockerfile, q.Hidden)
+	if err == nil && q.Text != "" && q.Text != files.Text {
+		files.Text, files.Extended = q.Text, true
+	}
+	return files, err
 }
 
 // BuildSecret is a file, or else a value.
@@ -71,13 +94,9 @@ type Builder struct {
 func (b *Builder) Build(
 	ctx context.Context, q Build, tags func(id string) []string, progress Progress,
 ) (string, error) {
-	b.found.Do(func() { b.kind = b.findBuilder(ctx) })
-	var files *dockerfile.Context
-	var err error
-	if filepath.IsAbs(q.Context) {
-		if files, err = dockerfile.Open(q.Context, q.Dockerfile, q.Hidden); err != nil {
-			return "", err
-		}
+	files, err := q.files()
+	if err != nil {
+		return "", err
 	}
 	// The file of --iidfile is of no use, because with the containerd store its digest is not the id of the image.
 	draft := "roboconf/building:" + strings.ToLower(rand.Text())
@@ -86,10 +105,13 @@ func (b *Builder) Build(
 		defer cancel()
 		_, _ = b.api.ImageRemove(ctx, draft, client.ImageRemoveOptions{}) // a failed build has no such tag
 	}()
-	log := newBuildLog(files, progress)
-	if b.kind == engineAPI {
+	log := newBuildLog(files, progress, q.Replace...)
+	switch {
+	case q.Program != "":
+		err = b.buildByProgram(ctx, q, draft, log)
+	case b.IsClassic(ctx):
 		err = b.buildByAPI(ctx, q, files, draft, log)
-	} else {
+	default:
 		err = b.buildWithFrontend(ctx, q, files, draft, log)
 	}
 	if err != nil {
@@ -99,12 +121,13 @@ func (b *Builder) Build(
 	if err != nil {
 		return "", fmt.Errorf("inspect the image that was built: %w", err)
 	}
-	for _, tag := range tags(built.ID) {
-		if _, err := b.api.ImageTag(ctx, client.ImageTagOptions{Source: built.ID, Target: tag}); err != nil {
-			return "", fmt.Errorf("tag the image as %s: %w", tag, shorten(err))
-		}
-	}
-	return built.ID, nil
+	return built.ID, b.Tag(ctx, built.ID, tags(built.ID))
+}
+
+// IsClassic reports whether Dockerfiles are built by the classic builder, which has no secrets and no mounts.
+func (b *Builder) IsClassic(ctx context.Context) bool {
+	b.found.Do(func() { b.kind = b.findBuilder(ctx) })
+	return b.kind == engineAPI
 }
 
 // clientVersion matches the major version in the output of docker --version.
@@ -176,7 +199,7 @@ func (b *Builder) buildWithFrontend(
 	args := map[string]string{}
 	maps.Copy(args, q.Args)
 	q.Args, args[frontendArg] = args, stableFrontend
-	return b.buildByCommand(ctx, q, files, tag, newBuildLog(files, log.progress))
+	return b.buildByCommand(ctx, q, files, tag, newBuildLog(files, log.progress, q.Replace...))
 }
 
 // interruptGrace is how long a builder may take to cancel its build.
@@ -205,7 +228,12 @@ func (b *Builder) buildByCommand(
 	if b.kind == podman && files != nil && files.Extended {
 		words = append(words, "--ignorefile="+q.Dockerfile+dockerfile.IgnoreSuffix)
 	}
-	cmd := exec.CommandContext(ctx, words[0], append(words[1:], "--", q.Context)...)
+	return runBuilder(ctx, append(words, "--", q.Context), env, log)
+}
+
+// runBuilder runs a command with further variables.
+func runBuilder(ctx context.Context, words, env []string, log *buildLog) error {
+	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = append(os.Environ(), env...), log, log, interruptGrace
 	interruptAll(cmd)
 	err := log.during(cmd.Run)

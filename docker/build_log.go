@@ -47,6 +47,7 @@ type buildStep struct {
 type buildLog struct {
 	file     dockerfile.File
 	progress Progress
+	replacer *strings.Replacer
 
 	mu     sync.Mutex
 	rest   []byte
@@ -57,8 +58,9 @@ type buildLog struct {
 	recent string     // output that was not reported
 }
 
-func newBuildLog(files *dockerfile.Context, progress Progress) *buildLog {
-	l := &buildLog{progress: progress, steps: map[string]*buildStep{}}
+// newBuildLog returns a log. For replace, see Build.Replace.
+func newBuildLog(files *dockerfile.Context, progress Progress, replace ...string) *buildLog {
+	l := &buildLog{progress: progress, replacer: strings.NewReplacer(replace...), steps: map[string]*buildStep{}}
 	if files != nil {
 		l.file = dockerfile.Parse(files.Text)
 	}
@@ -109,8 +111,8 @@ func (l *buildLog) Write(p []byte) (int, error) {
 			l.rest = l.rest[:min(len(l.rest), longestLine)]
 			return len(p), nil
 		}
-		if line := strings.TrimRight(string(l.rest[:min(end, longestLine)]), " \t"); line != "" {
-			l.line(line)
+		if line := strings.TrimRight(l.replacer.Replace(string(l.rest[:end])), " \t"); line != "" {
+			l.line(line[:min(len(line), longestLine)])
 		}
 		l.rest = l.rest[end+1:]
 	}
@@ -129,6 +131,8 @@ func (l *buildLog) line(line string) {
 		l.begun = append(l.begun, l.failed)
 	} else if l.failed != nil && len(l.steps) == 0 {
 		l.failed.output, l.recent = lastLines(l.failed.output, line), line
+	} else if len(l.file) == 0 && len(l.steps) == 0 { // a builder without a Dockerfile
+		l.recent = line
 	}
 }
 

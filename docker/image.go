@@ -29,6 +29,8 @@ type Image struct {
 	Packages []string
 	// On is the image on which Packages are installed; nil for none.
 	On *Image
+
+	fallback *Fallback // set for the image of one
 }
 
 // slim is the small Debian image in registries.
@@ -170,7 +172,7 @@ func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool,
 // make gets a missing image in the first way that works.
 func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 	first := e.fetch(ctx, i, progress)
-	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil || !i.ofHost() {
+	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil || !i.ofHost() || i.fallback != nil {
 		return first
 	}
 	err := e.importHost(ctx, i, progress)

@@ -104,15 +104,32 @@ func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progr
 		return err
 	}
 	defer done()
+	if id, err := e.Find(ctx, name, platform); err != nil || id != "" {
+		return err
+	}
+	return e.pullFor(ctx, Image{Tag: name, Pull: name}, platformList(platform), progress)
+}
+
+// Find returns the id of an image; "" if the engine does not have it for the platform, which may be "".
+func (e *Engine) Find(ctx context.Context, name, platform string) (string, error) {
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil && !absent(err) {
-		return fmt.Errorf("look for the image %s: %w", name, err)
+		return "", fmt.Errorf("look for the image %s: %w", name, err)
 	}
-	wanted := platformList(platform)
-	if err == nil && (wanted == nil || wanted[0].Architecture == "" || wanted[0].Architecture == found.Architecture) {
-		return nil
+	if wanted := platformList(platform); wanted != nil && !slices.Contains([]string{"", found.Architecture}, wanted[0].Architecture) {
+		return "", nil
 	}
-	return e.pullFor(ctx, Image{Tag: name, Pull: name}, wanted, progress)
+	return found.ID, nil
+}
+
+// Tag gives an image further names.
+func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
+	for _, tag := range tags {
+		if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: id, Target: tag}); err != nil {
+			return fmt.Errorf("tag the image as %s: %w", tag, shorten(err))
+		}
+	}
+	return nil
 }
 
 // KeepTags removes the oldest tags that begin with a prefix such as NAME:lab-, until a number of them is left. The

@@ -70,7 +70,11 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	if i.ofHost() { // a base made of this host's packages may lack some of these
 		env = append(env, "USUAL="+strings.Join(hostimage.Minimal, " "))
 	}
-	err = w.run(ctx, env, installScript, out)
+	script := installScript
+	if i.fallback != nil {
+		script = usualCertificates + script
+	}
+	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
 		return fmt.Errorf("install %s: %w", strings.Join(i.Packages, ", "), out.trouble(err))
 	}
@@ -79,6 +83,11 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	if err := w.boot(ctx); err != nil {
 		return fmt.Errorf("create the folders of %s: %w", strings.Join(i.Packages, ", "), err)
+	}
+	if i.fallback != nil {
+		if changes, err = w.finishFallback(ctx, *i.fallback, progress); err != nil {
+			return err
+		}
 	}
 	progress.say("saving %s", i.Tag)
 	fill := func(to io.Writer) error {
@@ -104,10 +113,12 @@ func (w *buildContainer) boot(ctx context.Context) error {
 	return w.run(ctx, nil, script+"true", io.Discard)
 }
 
+const usualPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
 // imageChanges returns the Dockerfile instructions of an image.
 func imageChanges(role string, packages []string) []string {
 	return []string{
-		"ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "ENTRYPOINT []", "CMD [\"/bin/bash\"]", "USER root",
+		"ENV PATH=" + usualPath, "ENTRYPOINT []", "CMD [\"/bin/bash\"]", "USER root",
 		"LABEL " + LabelRole + "=" + role, "LABEL " + LabelPackages + "=" + strings.Join(packages, ","),
 	}
 }
@@ -125,6 +136,10 @@ mkdir -p /usr/share/man/man1 /usr/share/man/man8
 lacks() { for p in $PACKAGES; do [ "$(dpkg-query -W -f '${db:Status-Status}' $p 2>/dev/null)" = installed ] || return 0; done; return 1; }
 if lacks; then
 	apt-get -q -o APT::Status-Fd=1 update || true # one mirror of several may be gone
+	if ! apt-get -s install -- $PACKAGES >/dev/null 2>&1; then # a package may include another one, and conflict with it
+		provided=$(apt-cache show --no-all-versions -- $PACKAGES 2>/dev/null | sed -n 's/^Provides://p' | tr , ' ')
+		PACKAGES=$(for p in $PACKAGES; do printf '%s\n' $provided | grep -qxF -- $p || echo $p; done)
+	fi
 	apt-get -q -o APT::Status-Fd=1 install -- $PACKAGES $USUAL
 	# What is known of the image's own mirrors stays: packages can be installed without an update first, as on any server.
 	for list in $(env -u APT_CONFIG apt-get indextargets --format '$(FILENAME)' 'Created-By: Packages'); do

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
@@ -65,6 +66,8 @@ func (b buildStep) run(ctx context.Context, t *template.Template) error {
 	}
 	defer e.Close()
 	q := b.request(t)
+	file := deployment.LockPath(root, q.Source, b.environment)
+	q.Environ, q.Cache = os.Environ(), filepath.Dir(file)
 	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
 	if err == nil {
 		err = b.pinPulled(ctx, e, lock)
@@ -72,7 +75,7 @@ func (b buildStep) run(ctx context.Context, t *template.Template) error {
 	if err != nil {
 		return err
 	}
-	return build.Write(deployment.LockPath(root, q.Source, b.environment), lock)
+	return build.Write(file, lock)
 }
 
 func (b buildStep) request(t *template.Template) build.Request {

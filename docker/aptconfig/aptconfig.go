@@ -28,6 +28,8 @@ type Config struct {
 	// Env contains the proxy variables of this process.
 	Env   []string
 	files map[string]string // path below the folder to content
+
+	dir, own string // the folder in the container, and the options of this host for downloads
 }
 
 // FromHost returns the settings of this host. dir is the folder for them in the container. On a host without apt they
@@ -42,14 +44,14 @@ func FromHost(ctx context.Context, dir string) (*Config, error) {
 
 // read collects the settings below a root folder, from the output of apt-config and from the environment.
 func read(root, dir, settings string, env []string) (*Config, error) {
-	w := &Config{files: map[string]string{}}
+	w := &Config{files: map[string]string{}, dir: dir}
 	for _, e := range env {
 		if name, _, _ := strings.Cut(strings.ToLower(e), "="); strings.HasSuffix(name, "_proxy") {
 			w.Env = append(w.Env, e)
 		}
 	}
 	b := bringer{way: w, root: root, dir: dir}
-	own := b.settings(settings)
+	w.own = b.settings(settings)
 	for _, pattern := range []string{
 		"sources.list", "sources.list.d/*.list", "sources.list.d/*.sources", "preferences", "preferences.d/*", "auth.conf", "auth.conf.d/*.conf",
 		"trusted.gpg", "trusted.gpg.d/*",
@@ -67,7 +69,7 @@ func read(root, dir, settings string, env []string) (*Config, error) {
 	if len(w.files) > 0 {
 		w.Release = release(root)
 	}
-	w.files["apt.conf"] = fmt.Sprintf(ours, dir) + b.certificates(settings) + own
+	w.files["apt.conf"] = fmt.Sprintf(ours, dir) + b.certificates(settings) + w.own
 	return w, nil
 }
 
@@ -111,13 +113,14 @@ func (b bringer) settings(dump string) string {
 	return kept.String()
 }
 
+const bundle = "/etc/ssl/certs/ca-certificates.crt"
+
 // certificates adds the certificate authorities of this host, because an image may have none.
 func (b bringer) certificates(settings string) string {
-	const all = "/etc/ssl/certs/ca-certificates.crt"
 	if strings.Contains(settings, "CaInfo") || strings.Contains(settings, "CAInfo") {
 		return ""
 	}
-	if to := b.follow(" " + all); to != " "+all {
+	if to := b.follow(" " + bundle); to != " "+bundle {
 		return fmt.Sprintf("Acquire::https::CaInfo %q;\n", strings.TrimSpace(to))
 	}
 	return ""

@@ -22,7 +22,7 @@ type Context struct {
 	Dir    string
 	Text   string // of the Dockerfile
 	Ignore string // the text of its ignore file
-	// Extended is set if Ignore has a line that the user did not write.
+	// Extended is set if Text or Ignore differ from the files of the user.
 	Extended bool
 
 	matcher *patternmatcher.PatternMatcher
@@ -55,6 +55,13 @@ func Open(dir, file, hidden string) (*Context, error) {
 		return nil, fmt.Errorf("read the %s of %s: %w", IgnoreSuffix, dir, err)
 	}
 	return c, nil
+}
+
+// Whole returns a context of which a builder gets all but .git. Its ignore file needs that line, because builders take
+// the file of the context in place of an empty one.
+func Whole(dir, text string) *Context {
+	matcher, _ := patternmatcher.New([]string{".git"}) // the pattern is valid
+	return &Context{Dir: dir, Text: text, Ignore: ".git\n", Extended: true, matcher: matcher}
 }
 
 // Ignores reports whether a builder does not get a path of the context.

@@ -1,4 +1,4 @@
-// Package dockerfile reads what a Dockerfile takes from its build context.
+// Package dockerfile reads what a Dockerfile takes from its build context, and edits a copy of it for a build.
 //
 // It follows the Dockerfile reference, as far as messages need it. The builder alone decides what is valid.
 package dockerfile
@@ -18,6 +18,7 @@ type Instruction struct {
 	Keyword string // in upper case
 	Flags   []string
 	Args    []string
+	Array   bool // Args were a JSON array
 	Heredoc bool
 }
 
@@ -70,7 +71,7 @@ func instruction(line int, words []string) Instruction {
 	}
 	var list []string
 	if json.Unmarshal([]byte(strings.Join(i.Args, " ")), &list) == nil {
-		i.Args = list
+		i.Args, i.Array = list, true
 	}
 	return i
 }

@@ -262,7 +262,13 @@ var mayReach = []importRule{
 	{"runtime/broker/brokertest", "it tests any broker", `
 		runtime/broker runtime/broker/... internal/wait github.com/rabbitmq/amqp091-go`},
 	{"runtime/build", "it runs for the user before a plan; it knows no deployment", platformTypes + engine + yaml + `
-		docker/... runtime/plugin/program`},
+		docker/... runtime/plugin/program runtime/build/... github.com/pelletier/go-toml/v2 software.sslmate.com/...
+		golang.org/x/crypto`},
+	{"runtime/build/mirrors", "it reads the settings of the user, and knows no builder", `
+		docker/aptconfig internal/shellword model/textfile github.com/pelletier/go-toml/v2 software.sslmate.com/...
+		golang.org/x/crypto`},
+	{"runtime/build/snapshot", "it copies files, and knows no builder", `
+		internal/atomicfile internal/filelock internal/gitfiles model/textfile`},
 	{"runtime/bus", seam, values},
 	{"runtime/bus/...", seam, values + "runtime/bus runtime/bus/... runtime/broker/... github.com/rabbitmq/amqp091-go"},
 	{"runtime/bus/amqp/amqptest", "it tests the bus on any broker", values + `

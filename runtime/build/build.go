@@ -23,6 +23,11 @@ import (
 // Engine has the images; docker.Builder is one.
 type Engine interface {
 	Build(ctx context.Context, b docker.Build, tags func(id string) []string, progress docker.Progress) (string, error)
+	IsClassic(ctx context.Context) bool
+	Host() string
+	Find(ctx context.Context, name, platform string) (id string, err error)
+	Tag(ctx context.Context, id string, tags []string) error
+	PrepareFallback(ctx context.Context, f docker.Fallback, progress docker.Progress) (name, has string, err error)
 	Pull(ctx context.Context, name, platform string, progress docker.Progress) error
 	Config(ctx context.Context, name string) (docker.ImageConfig, error)
 	KeepTags(ctx context.Context, prefix string, most int) error
@@ -36,6 +41,10 @@ type Request struct {
 	Environment string // "" for the lab
 	// Shell returns a variable of the user.
 	Shell func(name string) (string, bool)
+	// Environ has the variables of the user as NAME=VALUE, for the settings of mirrors.
+	Environ []string
+	// Cache is a folder for what makes the next build faster.
+	Cache string
 	// Seal encrypts a value, see secret.Store.Seal.
 	Seal func(value string) (string, error)
 	// Allow returns an error unless builds may use this host in these ways.
@@ -66,6 +75,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	lock := template.Lock{Format: template.LockFormat, Components: map[string]template.Locked{}}
 	for _, name := range q.Template.UsedImages() {
 		c := p.components[name]
+		p.notes = append(p.notes, c.buildNotes...)
 		lock.Components[name] = template.Locked{Recipe: template.SpecDigest(c.spec), Properties: c.properties()}
 	}
 	if q.Environment != "" {

@@ -21,7 +21,8 @@ type component struct {
 
 	// What the recipe says.
 	image, platform     string
-	build               *docker.Build     // nil if it has none
+	build               *docker.Build // nil if it has none
+	options             options
 	contexts            map[string]string // the components among its build contexts, by the name of the context
 	needs               []*component
 	program             program.Program   // without the image
@@ -39,10 +40,11 @@ type component struct {
 	variables map[string]string // of image.KeyVariableFiles; nil until they are needed
 
 	// These are set when done is closed.
-	done   chan struct{}
-	tag    string // the name for its machines
-	built  bool
-	config docker.ImageConfig
+	done       chan struct{}
+	tag        string // the name for its machines
+	built      bool
+	buildNotes []string
+	config     docker.ImageConfig
 }
 
 // place returns the file and the line of a key.

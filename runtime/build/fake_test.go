@@ -30,6 +30,12 @@ type fakeEngine struct {
 	builds []docker.Build
 	pulls  []string
 	tags   []string
+
+	classic   bool
+	images    texts // the ids of those that it has, by name
+	pullErr   error
+	fallbacks []docker.Fallback
+	inspect   func(docker.Build) // while its files exist
 }
 
 func (e *fakeEngine) Build(
@@ -40,7 +46,11 @@ func (e *fakeEngine) Build(
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if e.inspect != nil {
+		e.inspect(b)
+	}
 	id := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(b.Target)))
+	e.images[id] = id
 	e.builds, e.tags = append(e.builds, b), append(e.tags, tags(id)...)
 	return id, nil
 }
@@ -48,8 +58,35 @@ func (e *fakeEngine) Build(
 func (e *fakeEngine) Pull(_ context.Context, name, _ string, _ docker.Progress) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.pulls = append(e.pulls, name)
+	if e.pulls = append(e.pulls, name); e.pullErr == nil {
+		e.images[name] = name
+	}
+	return e.pullErr
+}
+
+func (e *fakeEngine) IsClassic(context.Context) bool { return e.classic }
+
+func (*fakeEngine) Host() string { return "fake" }
+
+func (e *fakeEngine) Find(_ context.Context, name, _ string) (string, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.images[name], nil
+}
+
+func (e *fakeEngine) Tag(_ context.Context, _ string, tags []string) error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.tags = append(e.tags, tags...)
 	return nil
+}
+
+func (e *fakeEngine) PrepareFallback(_ context.Context, f docker.Fallback, _ docker.Progress) (string, string, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	name := "fallback:" + append(f.Packages, "plain")[0]
+	e.fallbacks, e.images[name] = append(e.fallbacks, f), name
+	return name, "Debian " + strings.Join(f.Packages, " "), nil
 }
 
 func (e *fakeEngine) Config(_ context.Context, name string) (docker.ImageConfig, error) {
@@ -91,12 +128,13 @@ func newFixture(t *testing.T, recipes, files texts) *fixture {
 		fsys[filepath.Join("shop", name)] = &fstest.MapFile{Data: []byte(text)}
 	}
 	f := &fixture{t: t, shell: texts{}, engine: &fakeEngine{config: docker.ImageConfig{Cmd: []string{"serve"}}}}
+	f.engine.images = texts{}
 	f.store = secret.Store{Dir: filepath.Join(dir, "secrets"), Key: filepath.Join(dir, "key")}
 	f.Request = Request{
 		Project: filepath.Join(dir, "shop"), Source: filepath.Join(dir, "shop/roboconf"), Seal: f.store.Seal,
 		Shell:    func(name string) (string, bool) { value, set := f.shell[name]; return value, set },
 		Allow:    func(uses []trust.Use) error { return &trust.Needed{Uses: uses} },
-		Progress: func(string) {},
+		Progress: func(string) {}, Cache: filepath.Join(dir, "cache"),
 	}
 	written := os.CopyFS(dir, fsys)
 	var err error

@@ -119,7 +119,7 @@ const mostIgnored = 5
 // noteIgnoredFiles names the files that git ignores and that an image would take, because they often have secrets.
 func (p *project) noteIgnoredFiles(ctx context.Context) {
 	for _, c := range p.sorted() {
-		if c.build == nil || !filepath.IsAbs(c.build.Context) {
+		if c.build == nil || c.options.git || !filepath.IsAbs(c.build.Context) {
 			continue
 		}
 		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden)

@@ -49,6 +49,7 @@ func (c *component) readImage() (needs []need) {
 	if c.build.Network == "host" {
 		c.buildReads = append(c.buildReads, "the network")
 	}
+	c.readOptions()
 	c.readDockerfile()
 	for _, name := range c.list(image.KeyBuildPass) {
 		if value, set := c.lookup(name); set {
@@ -79,10 +80,37 @@ func (p *project) builderOf(name string) string {
 	return ""
 }
 
+// readOptions reads which files the build gets, and what builds them.
+func (c *component) readOptions() {
+	choice := func(key string, values ...string) string {
+		value := cmp.Or(strings.ToLower(c.value(key)), values[0])
+		if !slices.Contains(values, value) {
+			c.fail(key, "write one of %s", strings.Join(values, ", "))
+		}
+		return value
+	}
+	c.options.git = choice(image.KeyBuildFiles, image.FilesDocker, image.FilesGit) == image.FilesGit
+	c.options.mirrors = choice(image.KeyBuildMirrors, "false", "true") == "true"
+	builder := choice(image.KeyBuildBuilder, image.BuilderDockerfile, image.BuilderRailpack, image.BuilderPack)
+	if builder != image.BuilderDockerfile {
+		c.build.Program, c.options = builder, options{git: true}
+		for _, key := range slices.Sorted(maps.Keys(c.spec.Values)) {
+			if key == image.KeyTarget || strings.HasPrefix(key, image.KeyBuildSecret) || strings.HasPrefix(key, image.KeyBuildContext) ||
+				key == image.KeyBuildNetwork && builder == image.BuilderRailpack {
+				c.fail(key, "%s cannot use this key; remove it", builder)
+			}
+		}
+	}
+}
+
 func (c *component) readDockerfile() {
 	b := c.build
 	b.Context, b.Dockerfile = c.value(image.KeyBuild), c.value(image.KeyDockerfile)
 	if remoteContext.MatchString(b.Context) {
+		if c.options != (options{}) {
+			c.fail(image.KeyBuild, "%s, %s and %s need a folder, not an address",
+				image.KeyBuildFiles, image.KeyBuildMirrors, image.KeyBuildBuilder)
+		}
 		if filepath.IsAbs(b.Dockerfile) {
 			c.path(b.Dockerfile, &c.buildReads)
 		}
@@ -91,6 +119,9 @@ func (c *component) readDockerfile() {
 	b.Context = realPath(c.path(b.Context, &c.buildReads))
 	if info, err := os.Stat(b.Context); err != nil || !info.IsDir() {
 		c.fail(image.KeyBuild, "%s is no folder", c.shown(b.Context))
+		return
+	}
+	if b.Program != "" {
 		return
 	}
 	key, names := image.KeyDockerfile, []string{b.Dockerfile}
@@ -169,7 +200,7 @@ func (p *project) groups() (groups [][]*component) {
 	for _, c := range p.sorted() {
 		identity := c.name
 		if c.build != nil {
-			identity = fmt.Sprintf("%q", *c.build)
+			identity = fmt.Sprintf("%#v %v", *c.build, c.options)
 			for _, other := range c.needs {
 				identity += " " + other.name
 			}
@@ -236,15 +267,20 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	for name, other := range first.contexts {
 		first.build.Contexts[name] = "docker-image://" + p.components[other].tag
 	}
-	p.Progress("building " + label)
-	id, err := e.Build(ctx, *first.build, func(id string) (tags []string) {
+	j := &job{Build: *first.build, options: first.options, project: p, engine: e, label: label}
+	j.progress = func(text string) { p.Progress("  " + first.name + ": " + text) }
+	j.tags = func(id string) (tags []string) {
 		for _, c := range group {
 			if tags = append(tags, c.tagFor(id)); c.image != "" {
 				tags = append(tags, c.image)
 			}
 		}
 		return tags
-	}, func(text string) { p.Progress("  " + first.name + ": " + text) })
+	}
+	id, err := j.run(ctx)
+	if err != nil && len(j.hints) > 0 {
+		err = fmt.Errorf("%w\n  %s", err, strings.Join(slices.Compact(j.hints), "\n  "))
+	}
 	if failed, is := errors.AsType[*docker.BuildError](err); is && failed.Line > 0 {
 		return fmt.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
 	} else if err != nil {
@@ -255,11 +291,13 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 		return err
 	}
 	for _, c := range group {
-		c.tag, c.config, c.built = c.tagFor(id), config, true
+		c.tag, c.config, c.built, c.buildNotes = c.tagFor(id), config, true, j.notes
 		if err := e.KeepTags(ctx, c.tagPrefix(), KeptImages); err != nil && ctx.Err() == nil {
 			p.Progress(err.Error()) // the next build tries again
 		}
 	}
-	p.Progress(fmt.Sprintf("built %s in %.1f s", label, time.Since(begun).Seconds()))
+	if !j.skipped {
+		p.Progress(fmt.Sprintf("built %s in %.1f s", label, time.Since(begun).Seconds()))
+	}
 	return nil
 }

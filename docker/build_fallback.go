@@ -1,0 +1,98 @@
+package docker
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/containerd/errdefs"
+)
+
+// Fallback describes an image that replaces an official one where no registry answers: Base with Debian packages.
+type Fallback struct {
+	Packages []string
+	// Script runs in sh after the installation. The last line of its output says what the image has.
+	Script string
+	// Env has the variables of the image, as NAME=VALUE without blanks.
+	Env []string
+	// Files returns files for Script, which finds them in the folder $FILES. They do not become a part of the image.
+	Files func(dir string) (map[string][]byte, error)
+}
+
+// labelFallback is the last line of Fallback.Script.
+const labelFallback = "rbc.fallback"
+
+// PrepareFallback makes the image of a fallback unless the engine has it. It returns its name, and what it has.
+func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
+	base, packages := Base(), slices.Compact(slices.Sorted(slices.Values(append([]string{"ca-certificates"}, f.Packages...))))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, packages, f.Script, f.Env))
+	first := strings.ReplaceAll(append(slices.Clip(f.Packages), "debian")[0], "+", "x")
+	i := Image{Tag: fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4]), Packages: packages, On: &base, fallback: &f}
+	if _, err := e.Prepare(ctx, i, progress); err != nil {
+		return "", "", err
+	}
+	found, err := e.api.ImageInspect(ctx, i.Tag)
+	if err != nil {
+		return "", "", fmt.Errorf("inspect the image %s: %w", i.Tag, err)
+	}
+	if found.Config != nil {
+		has = found.Config.Labels[labelFallback]
+	}
+	return i.Tag, has, nil
+}
+
+// usualCertificates leaves only the authorities that Debian ships, because a base that is made of the packages of this
+// host has those of this host. It runs first, because Java copies them when it is installed.
+const usualCertificates = `if [ -d /usr/share/ca-certificates/mozilla ]; then
+	find /etc/ssl/certs -mindepth 1 ! -type d -delete
+	(cd /usr/share/ca-certificates && ls mozilla/*) >/etc/ca-certificates.conf
+	update-ca-certificates --fresh >/dev/null 2>&1
+fi
+`
+
+// finishFallback runs the script of a fallback, and returns the Dockerfile instructions of its image. They have no label
+// of a machine's image, because the images that are built on it inherit labels.
+func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progress Progress) ([]string, error) {
+	const dir = scratch + "/files"
+	contents, err := f.Files(dir)
+	if err != nil {
+		return nil, err
+	}
+	var files []file
+	for name, content := range contents {
+		files = append(files, file{path.Join(dir, name), 0o644, bytes.NewReader(content), int64(len(content))})
+	}
+	if err := w.engine.put(ctx, w.id, files...); err != nil {
+		return nil, fmt.Errorf("copy the settings of mirrors into a container: %w", err)
+	}
+	log := newBuildLog(nil, progress)
+	err = log.during(func() error { return w.run(ctx, []string{"FILES=" + dir, "HOME=" + scratch}, f.Script, log) })
+	lines := log.failure().Output
+	if _, failed := errors.AsType[exitError](err); failed || err == nil && len(lines) == 0 {
+		return nil, &BuildError{Reason: "its programs could not be installed", Output: lines}
+	} else if err != nil {
+		return nil, err
+	}
+	changes := []string{
+		"ENV PATH=" + usualPath, `CMD ["/bin/bash"]`, "LABEL " + labelFallback + "=" + strconv.Quote(lines[len(lines)-1]),
+	}
+	for _, item := range f.Env {
+		changes = append(changes, "ENV "+item)
+	}
+	return changes, nil
+}
+
+// registryCode matches error codes of the OCI Distribution Specification, which Podman passes on without a type.
+var registryCode = regexp.MustCompile(`(?i)\b(manifest.unknown|name.unknown|toomanyrequests)\b`)
+
+// RegistryRefused reports whether a pull failed because of the answer of a registry, and not for lack of one.
+func RegistryRefused(err error) bool {
+	return absent(err) || errdefs.IsUnauthorized(err) || err != nil && registryCode.MatchString(err.Error())
+}

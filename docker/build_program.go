@@ -1,0 +1,39 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os/exec"
+	"slices"
+
+	"github.com/roboconf/workbench/model/image"
+)
+
+// buildByProgram builds with Railpack or pack. Both give the image to the engine of DOCKER_HOST.
+func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *buildLog) error {
+	// See BuildCommand in cli/build.go of Railpack, and "pack build" in the manual of Cloud Native Buildpacks.
+	words, home := []string{q.Program, "build", "--progress=plain", "--name=" + tag}, "https://railpack.com"
+	last := q.Context
+	if q.Program == image.BuilderPack {
+		words, home, last = []string{q.Program, "build", "--no-color", "--path=" + q.Context}, "https://buildpacks.io", tag
+		if q.Network != "" {
+			words = append(words, "--network="+q.Network)
+		}
+	}
+	if q.Platform != "" {
+		words = append(words, "--platform="+q.Platform)
+	}
+	for _, name := range slices.Sorted(maps.Keys(q.Args)) {
+		words = append(words, "--env="+name+"="+q.Args[name])
+	}
+	err := runBuilder(ctx, append(words, last), []string{"DOCKER_HOST=" + b.host, "DOCKER_CONTEXT="}, log)
+	if errors.Is(err, exec.ErrNotFound) {
+		return fmt.Errorf("the program %s is not in PATH; install it (%s), or remove %s", q.Program, home, image.KeyBuildBuilder)
+	}
+	if failed, is := errors.AsType[*BuildError](err); is {
+		failed.Line, failed.Reason = 0, q.Program+" failed"
+	}
+	return err
+}

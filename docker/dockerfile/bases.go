@@ -1,0 +1,83 @@
+package dockerfile
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Base is an image that a Dockerfile reads.
+type Base struct {
+	Line int
+	// Image has the values of arguments. It keeps a dollar sign if one of them is not known.
+	Image string
+	// Fallback has the Debian packages of a comment "# fallback: PACKAGES" directly above a FROM; nil without one.
+	Fallback []string
+}
+
+// fallbackComment has names of packages as in the Debian Policy Manual, 5.6.1.
+var fallbackComment = regexp.MustCompile(`^#\s*fallback:((?:\s*[a-z0-9][a-z0-9+.-]+)*)$`)
+
+// Bases returns the images that FROM, COPY --from and RUN --mount name, without stages and scratch.
+func Bases(text string, args map[string]string) (list []Base) {
+	lines, values, stages := strings.Split(text, "\n"), map[string]string{}, []string{"scratch"}
+	add := func(line int, image string, fallback []string) {
+		if !slices.Contains(stages, strings.ToLower(image)) {
+			list = append(list, Base{line, image, fallback})
+		}
+	}
+	count := 0
+	for _, i := range Parse(text) {
+		switch {
+		case i.Keyword == "ARG" && count == 0:
+			for _, item := range i.Args {
+				name, value, _ := strings.Cut(item, "=")
+				if values[name] = expand(strings.Trim(value, `"'`), values); args[name] != "" {
+					values[name] = args[name]
+				}
+			}
+		case i.Keyword == "FROM" && len(i.Args) > 0:
+			add(i.Line, expand(i.Args[0], values), fallbackAbove(lines, i.Line))
+			if stages, count = append(stages, strconv.Itoa(count)), count+1; len(i.Args) == 3 {
+				stages = append(stages, strings.ToLower(i.Args[2]))
+			}
+		default:
+			for _, option := range strings.Split(strings.Join(i.Flags, ","), ",") {
+				option = strings.TrimPrefix(strings.TrimPrefix(option, "--mount="), "--")
+				if image, is := strings.CutPrefix(option, "from="); is {
+					add(i.Line, image, nil)
+				}
+			}
+		}
+	}
+	return list
+}
+
+func expand(text string, values map[string]string) string {
+	return os.Expand(text, func(name string) string {
+		if value := values[name]; value != "" {
+			return value
+		}
+		return "${" + name + "}"
+	})
+}
+
+func fallbackAbove(lines []string, line int) []string {
+	if line < 2 {
+		return nil
+	}
+	found := fallbackComment.FindStringSubmatch(strings.TrimSpace(strings.TrimPrefix(lines[line-2], "\ufeff")))
+	if found == nil {
+		return nil
+	}
+	return append([]string{}, strings.Fields(found[1])...)
+}
+
+// MayDownload reports whether an ADD may take something from the network, which a builder asks for at each build.
+func (f File) MayDownload() bool {
+	return slices.ContainsFunc(f, func(i Instruction) bool {
+		return i.Keyword == "ADD" && strings.ContainsAny(strings.Join(i.Args, " "), ":$")
+	})
+}

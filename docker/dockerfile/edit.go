@@ -1,0 +1,68 @@
+package dockerfile
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// All edits keep the number of each line, so that the errors of a builder lead to the file of the user.
+
+const (
+	// gap separates words. After a backslash, comments and empty lines do not end an instruction.
+	gap  = `(?:[ \t]|\\[ \t]*\r?\n(?:[ \t]*(?:#.*)?\r?\n)*)+`
+	word = `(?:[^\s\\"]|"[^"\n]*")+`
+)
+
+var (
+	// head matches an instruction up to its arguments: the keyword, then the flags.
+	head      = regexp.MustCompile(`^([\x{feff} \t]*\w+)((?:` + gap + `--` + word + `)*)` + gap)
+	cacheFlag = regexp.MustCompile(`--mount=(?:[^\s\\]*,)?type=cache(?:,` + word + `)?`)
+)
+
+// parts are the text of a Dockerfile from the beginning of an instruction.
+type parts struct{ keyword, flags, gap, rest string }
+
+// edit changes the instructions with a keyword.
+func edit(text, keyword string, change func(Instruction, *parts)) string {
+	starts := []int{0}
+	for line := range strings.Lines(text) {
+		starts = append(starts, starts[len(starts)-1]+len(line))
+	}
+	for _, i := range slices.Backward(Parse(text)) {
+		before, from := text[:starts[i.Line-1]], text[starts[i.Line-1]:]
+		if found := head.FindStringSubmatch(from); found != nil && i.Keyword == keyword && len(i.Args) > 0 {
+			p := parts{found[1], found[2], found[0][len(found[1])+len(found[2]):], from[len(found[0]):]}
+			change(i, &p)
+			text = before + p.keyword + p.flags + p.gap + p.rest
+		}
+	}
+	return text
+}
+
+// PrefixRuns gives each RUN further flags, and a command that its shell runs first. skipped has the lines that no shell
+// reads: JSON arrays, and here-documents that are the whole command.
+func PrefixRuns(text, flags, command string) (edited string, skipped []int) {
+	edited = edit(text, "RUN", func(i Instruction, p *parts) {
+		if i.Array || strings.HasPrefix(p.rest, "<<") {
+			skipped = slices.Insert(skipped, 0, i.Line)
+		} else {
+			p.flags, p.rest = flags+p.flags, command+p.rest
+		}
+	})
+	return edited, skipped
+}
+
+// WithoutCacheMounts removes the flags --mount=type=cache, which the classic builder lacks.
+func WithoutCacheMounts(text string) string {
+	return edit(text, "RUN", func(_ Instruction, p *parts) { p.flags = cacheFlag.ReplaceAllString(p.flags, "") })
+}
+
+// WithBases replaces the images of FROM instructions, by their line.
+func WithBases(text string, images map[int]string) string {
+	return edit(text, "FROM", func(i Instruction, p *parts) {
+		if rest, found := strings.CutPrefix(p.rest, i.Args[0]); found && images[i.Line] != "" {
+			p.rest = images[i.Line] + rest
+		}
+	})
+}

@@ -1,0 +1,100 @@
+package build
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/distribution/reference"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/dockerfile"
+)
+
+// chooseBases gets the images whose FROM has a fallback. Where no registry answers, it puts the fallback into the text
+// of the Dockerfile.
+func (j *job) chooseBases(ctx context.Context) error {
+	bases := slices.DeleteFunc(dockerfile.Bases(j.Text, j.Args), func(b dockerfile.Base) bool {
+		return b.Fallback == nil || docker.CheckName(b.Image) != nil || j.Contexts[b.Image] != ""
+	})
+	missing, language := map[string]bool{}, false
+	for _, b := range bases {
+		there, err := j.pullBase(ctx, b)
+		if err != nil {
+			return err
+		}
+		missing[b.Image], language = !there, language || !there && len(b.Fallback) > 0
+	}
+	replaced := map[int]string{}
+	for _, b := range bases {
+		// The stages of a language change together, because one runs what another has built.
+		if !missing[b.Image] && (!language || len(b.Fallback) == 0) {
+			j.notes = append(j.notes, fmt.Sprintf("%s is built on %s", j.label, b.Image))
+			continue
+		}
+		name, has, err := j.prepareFallback(ctx, b)
+		if err != nil {
+			return &docker.BuildError{
+				Line: b.Line, Reason: fmt.Sprintf("no registry answers for %s, and its fallback failed: %v", b.Image, err),
+			}
+		}
+		replaced[b.Line] = name
+		j.notes = append(j.notes, fmt.Sprintf("%s is built on %s in place of %s, because no registry answers", j.label, has, b.Image))
+		j.hints = append(j.hints, fmt.Sprintf("the build ran on the fallback, %s, because no registry answers for %s", has, b.Image))
+	}
+	j.Text = dockerfile.WithBases(j.Text, replaced)
+	return nil
+}
+
+// silentFor is how long a registry that did not answer is not asked again.
+const silentFor = time.Hour
+
+// pullBase reports whether the engine has a base, or gets it. It returns an error if a registry refuses it.
+func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err error) {
+	if id, err := j.engine.Find(ctx, b.Image, j.Platform); err != nil || id != "" {
+		return true, err
+	}
+	named, _ := reference.ParseNormalizedNamed(b.Image) // the caller has checked it
+	sum := sha256.Sum256([]byte(j.engine.Host() + " " + reference.Domain(named)))
+	mark := filepath.Join(j.project.Cache, "silent", fmt.Sprintf("%x", sum[:12]))
+	if info, err := os.Stat(mark); err == nil && time.Since(info.ModTime()).Abs() < silentFor {
+		return false, nil
+	}
+	err = j.engine.Pull(ctx, b.Image, j.Platform, j.progress)
+	if err == nil || ctx.Err() != nil {
+		return err == nil, err
+	} else if docker.RegistryRefused(err) {
+		return false, &docker.BuildError{Line: b.Line, Output: []string{err.Error()}, Reason: fmt.Sprintf(
+			"the registry does not have the base image %s, or refuses it; check its version, and docker login", b.Image)}
+	}
+	j.progress(err.Error())
+	if err := os.MkdirAll(filepath.Dir(mark), 0o700); err != nil {
+		return false, err
+	}
+	return false, os.WriteFile(mark, []byte(reference.Domain(named)+"\n"), 0o600)
+}
+
+// prepareFallback returns the name of the image that replaces a base, and what it has.
+func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has string, err error) {
+	f := fallbackFor(b)
+	f.Files = func(dir string) (map[string][]byte, error) {
+		s, err := j.project.mirrors(ctx, j.Context)
+		if err != nil {
+			return nil, err
+		}
+		j.progress("finishing the fallback for " + b.Image)
+		return s.Files(dir)
+	}
+	if name, has, err = j.engine.PrepareFallback(ctx, f, j.progress); err != nil || j.Platform == "" {
+		return name, has, err
+	}
+	id, err := j.engine.Find(ctx, name, j.Platform)
+	if err == nil && id == "" {
+		err = fmt.Errorf("it is only made for the platform of the engine, not for %s", j.Platform)
+	}
+	return name, has, err
+}

@@ -1,0 +1,82 @@
+package build
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
+)
+
+// goTag matches the version in a tag of the image golang: the minor release, and the rest if it names one release.
+var goTag = regexp.MustCompile(`^1\.(\d+)(\.\d+|(?:rc|beta)\d+)?(?:-|$)`)
+
+// firstToolchain is the first minor release of Go that is complete as a module ("Go Toolchains").
+const firstToolchain = 21
+
+// fallbackFor returns the image that replaces a base. Its script adds what a Dockerfile expects of the official image.
+func fallbackFor(b dockerfile.Base) docker.Fallback {
+	f := docker.Fallback{Packages: b.Fallback, Env: []string{"LANG=C.UTF-8"}}
+	f.Script = "set -e\n. $FILES/" + mirrors.Script + "\nhas=\n"
+	if len(b.Fallback) > 0 {
+		f.Script += fmt.Sprintf(versionScript, b.Fallback[0])
+	}
+	f.Script += languagesScript
+	name, _, _ := strings.Cut(b.Image, "@")
+	if repository, tag, _ := strings.Cut(path.Base(name), ":"); repository == "golang" {
+		release := `1\.[0-9]+\.[0-9]+`
+		if found := goTag.FindStringSubmatch(tag); found != nil {
+			minor, _ := strconv.Atoi(found[1]) // a number that is too large is in no list
+			if release = `1\.` + found[1] + regexp.QuoteMeta(found[2]); minor < firstToolchain || found[2] == "" {
+				release = fmt.Sprintf(`1\.%d\.[0-9]+`, max(minor, firstToolchain))
+			}
+		}
+		f.Packages = append([]string{"golang-go"}, f.Packages...)
+		f.Script += fmt.Sprintf(goScript, release)
+		f.Env = append(f.Env, "GOPATH=/go", "PATH=/go/bin:/usr/local/go/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+	}
+	f.Script += lastScript
+	return f
+}
+
+// versionScript finds the version of a package without the epoch and the suffixes of Debian (deb-version(7)).
+const versionScript = `has=" with %[1]s $(dpkg-query -W -f '${Version}' %[1]s | sed -E 's/^[0-9]+://; s/[-+~].*//')"
+`
+
+// languagesScript lets pip install for the whole system (PEP 668), and adds the programs of the image node.
+const languagesScript = `rm -f /usr/lib/python3*/EXTERNALLY-MANAGED
+if command -v npm >/dev/null; then
+	command -v corepack >/dev/null || npm install --global --no-bin-links corepack@0.31 </dev/null
+	command -v corepack >/dev/null || ln -s "$(npm root --global)/corepack/dist/corepack.js" /usr/local/bin/corepack
+	command -v yarn >/dev/null || npm install --global yarn@1 </dev/null
+fi
+`
+
+// goScript replaces the Go of Debian with the newest release that matches a pattern. The command go downloads it, and
+// verifies it with the checksum database. A module has no modes and no further go.mod, so the script restores them as
+// Exec in cmd/go/internal/toolchain does.
+const goScript = `export GOPATH=$HOME/go GOFLAGS=-modcacherw GONOSUMDB=none GONOPROXY=none
+[ "${GOSUMDB-}" != off ] || unset GOSUMDB
+cd "$HOME"
+releases=$(go list -m -versions golang.org/toolchain)
+release=$(printf '%%s\n' $releases | grep -xE "v0\.0\.1-go%s\.linux-$(go env GOARCH)" | sort -V | tail -n 1)
+[ "$release" ] || { echo "the module proxy does not have this version of Go"; exit 1; }
+echo "downloading golang.org/toolchain@$release"
+go mod download "golang.org/toolchain@$release"
+mv "$GOPATH/pkg/mod/golang.org/toolchain@$release" /usr/local/go
+chmod -R a+rX /usr/local/go
+chmod -R a+x /usr/local/go/bin /usr/local/go/pkg/tool
+find /usr/local/go -name _go.mod -execdir cp _go.mod go.mod ';'
+dpkg --purge --force-depends $(dpkg-query -W -f '${Package}\n' 'golang*') >/dev/null 2>&1
+install -d -m 1777 /go /go/bin /go/src
+has=" with Go $(/usr/local/go/bin/go env GOVERSION | cut -c 3-)"
+`
+
+const lastScript = `rm -rf /var/lib/apt/lists/* /var/log/dpkg.log /tmp/*
+. /etc/os-release
+echo "${NAME%% *} $VERSION_ID$has"
+`

@@ -1,0 +1,211 @@
+package build
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/aptconfig"
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
+	"github.com/roboconf/workbench/runtime/build/snapshot"
+)
+
+// job is one build. Its methods adapt the request to this host.
+type job struct {
+	docker.Build
+	options
+	project  *project
+	engine   Engine
+	label    string // the names of its components
+	tags     func(id string) []string
+	progress docker.Progress
+
+	notes   []string // for the plan
+	hints   []string // what may explain a failure
+	skipped bool     // no builder ran, because nothing has changed
+}
+
+// options are the keys of a build that no builder knows.
+type options struct{ git, mirrors bool }
+
+// run returns the id of the image.
+func (j *job) run(ctx context.Context) (id string, err error) {
+	if j.Program == "" && filepath.IsAbs(j.Context) {
+		text, err := os.ReadFile(j.Dockerfile)
+		if err != nil {
+			return "", err
+		}
+		if j.Text = string(text); j.Text == "" {
+			return "", &docker.BuildError{Line: 1, Reason: "the Dockerfile is empty"}
+		}
+		if err := j.chooseBases(ctx); err != nil {
+			return "", err
+		}
+	}
+	if j.git {
+		return j.buildSnapshot(ctx)
+	}
+	return j.build(ctx, j.Build)
+}
+
+// buildSnapshot builds a copy of what git sees, unless an image of the same files and bases is still there.
+func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
+	root := filepath.Join(j.project.Cache, "sources")
+	s, err := snapshot.Open(ctx, root, j.Context, func() { j.progress("waiting for another build of these files") })
+	if err != nil {
+		return "", fmt.Errorf("copy the files of the project: %w", err)
+	}
+	defer s.Close()
+	var without []string
+	for _, dir := range []string{j.Hidden, realPath(j.project.Cache)} {
+		if rest, err := filepath.Rel(j.Context, dir); err == nil && rest != "." && filepath.IsLocal(rest) {
+			without = append(without, filepath.ToSlash(rest))
+		}
+	}
+	files, err := gitfiles.Files(ctx, j.Context, without...)
+	if err != nil {
+		return "", err
+	}
+	inputs, err := j.inputs(ctx)
+	if err != nil {
+		return "", err
+	}
+	if s.Matches(files) {
+		if id, err = j.reuse(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
+			return id, err
+		}
+	}
+	if err := s.Update(ctx, files); err != nil {
+		return "", fmt.Errorf("copy the files of the project: %w", err)
+	}
+	if id, err = j.reuse(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
+		return id, err
+	}
+	b := j.Build
+	b.Context, b.Whole = s.Dir(), true
+	if id, err = j.build(ctx, b); err != nil {
+		return "", err
+	}
+	if after, _ := j.inputs(ctx); inputs != "" && after == inputs { // a base may have been pulled meanwhile
+		err = s.Remember(inputs+s.Digest(), id)
+	}
+	if err = errors.Join(err, snapshot.RemoveUnused(root)); err != nil {
+		j.progress(err.Error()) // the image is good, and the next build tries again
+	}
+	return id, nil
+}
+
+// inputs returns a hash of all that the image depends on, except the files of the context. It is "" if only the builder
+// can tell. Secrets and mirrors do not count, as in the cache of a builder.
+func (j *job) inputs(ctx context.Context) (string, error) {
+	if j.Program != "" || len(j.Contexts) > 0 || dockerfile.Parse(j.Text).MayDownload() {
+		return "", nil
+	}
+	h := sha256.New()
+	fmt.Fprintf(h, "%q %q %q %q %q %v", j.Text, j.Args, j.Target, j.Platform, j.Network, j.mirrors)
+	for _, b := range dockerfile.Bases(j.Text, j.Args) {
+		if docker.CheckName(b.Image) != nil {
+			return "", nil
+		}
+		id, err := j.engine.Find(ctx, b.Image, j.Platform)
+		if id == "" || err != nil {
+			return "", err
+		}
+		fmt.Fprint(h, id)
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)), nil
+}
+
+// reuse tags an image of an earlier build, and returns its id; "" if the engine does not have it.
+func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
+	if known == "" {
+		return "", nil
+	}
+	if id, err = j.engine.Find(ctx, known, ""); id == "" || err != nil {
+		return "", err
+	}
+	j.skipped = true
+	return id, j.engine.Tag(ctx, id, j.tags(id))
+}
+
+// build runs the builder.
+func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
+	j.project.Progress("building " + j.label)
+	if j.mirrors {
+		dir, err := os.MkdirTemp("", "roboconf-mirrors-")
+		if err != nil {
+			return "", err
+		}
+		defer os.RemoveAll(dir)
+		if err := j.addMirrors(ctx, &b, dir); err != nil {
+			return "", fmt.Errorf("%s: %w", image.KeyBuildMirrors, err)
+		}
+	}
+	return j.engine.Build(ctx, b, j.tags, j.progress)
+}
+
+// mirrors returns the settings of the user for the build of a folder.
+func (p *project) mirrors(ctx context.Context, dir string) (*mirrors.Settings, error) {
+	return mirrors.Read(ctx, mirrors.Host{Env: p.Environ, Root: "/", Project: dir, Apt: aptconfig.FromHost})
+}
+
+// mountDir has the files of the mirrors in a step. A mount below /dev leaves no folder in a layer.
+const mountDir = "/dev/.roboconf"
+
+// addMirrors makes the settings of the user secrets of each RUN, which are neither in the image nor in the key of the
+// cache ("Build secrets" in Docker's manual). It writes them into a folder that only the user can read.
+func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error {
+	s, err := j.project.mirrors(ctx, j.Context)
+	if err != nil {
+		return err
+	}
+	if len(s.Loopback) > 0 && b.Network != "host" {
+		j.warn("your mirror or proxy at %s is on the loopback of this host, which a build only reaches with %s = host",
+			strings.Join(s.Loopback, ", "), image.KeyBuildNetwork)
+	}
+	for _, credential := range s.Credentials {
+		b.Replace = append(b.Replace, credential, "***")
+	}
+	if j.engine.IsClassic(ctx) {
+		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no secrets; " +
+			"install the docker command with buildx")
+		b.Text, b.Args = dockerfile.WithoutCacheMounts(b.Text), s.Proxy // no history has these ("Build variables")
+		maps.Copy(b.Args, j.Args)
+		return nil
+	}
+	files, err := s.Files(mountDir)
+	if err != nil {
+		return err
+	}
+	b.Secrets = maps.Clone(b.Secrets)
+	flags, command := "", ". "+mountDir+"/"+mirrors.Script+"; "
+	for _, name := range mirrors.Names() {
+		id, file := "roboconf-"+name, filepath.Join(dir, name)
+		b.Secrets[id] = docker.BuildSecret{File: file}
+		flags += fmt.Sprintf(" --mount=type=secret,id=%s,target=%s/%s,mode=0444", id, mountDir, name)
+		if err := os.WriteFile(file, files[name], 0o600); err != nil {
+			return err
+		}
+	}
+	text, skipped := dockerfile.PrefixRuns(b.Text, flags, command)
+	for _, line := range skipped {
+		j.warn("your mirrors do not apply in line %d, because no shell reads that RUN", line)
+	}
+	b.Text, b.Replace = text, append([]string{flags, "", command, ""}, b.Replace...)
+	return nil
+}
+
+// warn says something now, and again if the build fails.
+func (j *job) warn(format string, args ...any) {
+	j.hints = append(j.hints, fmt.Sprintf(format, args...))
+	j.progress(j.hints[len(j.hints)-1])
+}

@@ -1,0 +1,72 @@
+package mirrors
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"software.sslmate.com/src/go-pkcs12"
+)
+
+// certificates are authorities, each once.
+type certificates []*x509.Certificate
+
+// systemBundles are the files of Debian, Fedora, openSUSE, Alpine and macOS (certFiles in crypto/x509 of Go).
+var systemBundles = []string{
+	"etc/ssl/certs/ca-certificates.crt", "etc/pki/tls/certs/ca-bundle.crt", "etc/ssl/ca-bundle.pem", "etc/ssl/cert.pem",
+}
+
+func (s *Settings) readCertificates() {
+	for _, name := range systemBundles {
+		s.trust(s.system(name))
+	}
+	for _, name := range []string{"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE", "NODE_EXTRA_CA_CERTS", "GIT_SSL_CAINFO"} {
+		s.trust(s.env[name])
+	}
+	for _, dir := range filepath.SplitList(s.env["SSL_CERT_DIR"]) {
+		s.trust(dir)
+	}
+}
+
+// trust adds the certificates of a file, or those of a folder as openssl-rehash(1) names them.
+func (s *Settings) trust(name string) {
+	s.certs.add(s.text(name))
+	entries, _ := os.ReadDir(name) // none for a file
+	for _, e := range entries {
+		if hashed, _ := filepath.Match("????????.[0-9]", e.Name()); hashed {
+			s.certs.add(s.text(filepath.Join(name, e.Name())))
+		}
+	}
+}
+
+// add adds the certificates in a text, and nothing else of it, such as a private key.
+func (c *certificates) add(text string) {
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		if cert, err := x509.ParseCertificate(block.Bytes); err == nil && !slices.ContainsFunc(*c, cert.Equal) {
+			*c = append(*c, cert)
+		}
+	}
+}
+
+func (c certificates) pem() []byte {
+	text := []byte("\n")
+	for _, cert := range c {
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})...)
+	}
+	return text
+}
+
+// storePassword is the usual one of Java. It protects nothing.
+const storePassword = "changeit"
+
+// trustStore returns the certificates for Java, in the form of PKCS #12 that all releases since 8 read.
+func (c certificates) trustStore() ([]byte, error) {
+	var entries []pkcs12.TrustStoreEntry
+	for n, cert := range c {
+		entries = append(entries, pkcs12.TrustStoreEntry{Cert: cert, FriendlyName: strconv.Itoa(n)})
+	}
+	return pkcs12.LegacyDES.EncodeTrustStoreEntries(entries, storePassword)
+}

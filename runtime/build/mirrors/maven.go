@@ -1,0 +1,210 @@
+package mirrors
+
+import (
+	"cmp"
+	"encoding/xml"
+	"fmt"
+	"io"
+	"net"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// mavenSettings has the parts of settings.xml that count ("Settings Reference" of Maven).
+type mavenSettings struct {
+	XMLName  xml.Name       `xml:"settings"`
+	Mirrors  []repository   `xml:"mirrors>mirror"`
+	Proxies  []mavenProxy   `xml:"proxies>proxy"`
+	Servers  []mavenServer  `xml:"servers>server"`
+	Profiles []mavenProfile `xml:"profiles>profile"`
+	Active   []string       `xml:"activeProfiles>activeProfile"`
+}
+
+// inner is the content of an element as it is written.
+type inner struct {
+	XML string `xml:",innerxml"`
+}
+
+type repository struct {
+	ID        string `xml:"id"`
+	URL       string `xml:"url"`
+	MirrorOf  string `xml:"mirrorOf,omitempty"`
+	Blocked   string `xml:"blocked,omitempty"`
+	Releases  *inner `xml:"releases"`
+	Snapshots *inner `xml:"snapshots"`
+}
+
+type mavenProxy struct {
+	ID       string `xml:"id,omitempty"`
+	Active   string `xml:"active,omitempty"`
+	Protocol string `xml:"protocol,omitempty"`
+	Host     string `xml:"host"`
+	Port     string `xml:"port,omitempty"`
+	Username string `xml:"username,omitempty"`
+	Password string `xml:"password,omitempty"`
+	Except   string `xml:"nonProxyHosts,omitempty"`
+}
+
+type mavenServer struct {
+	ID            string `xml:"id"`
+	Username      string `xml:"username,omitempty"`
+	Password      string `xml:"password,omitempty"`
+	Configuration *inner `xml:"configuration"` // such as a header with a token
+}
+
+// mavenProfile is a profile of the settings, or a pom.xml.
+type mavenProfile struct {
+	ID           string       `xml:"id,omitempty"`
+	Activation   *inner       `xml:"activation"`
+	Repositories []repository `xml:"repositories>repository"`
+	Plugins      []repository `xml:"pluginRepositories>pluginRepository"`
+}
+
+var mavenVariable = regexp.MustCompile(`\$\{env\.(\w+)\}`)
+
+// parseXML parses a text that is decoded already, whatever its declaration says.
+func parseXML(text string, into any) error {
+	d := xml.NewDecoder(strings.NewReader(text))
+	d.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
+	return d.Decode(into)
+}
+
+// readMaven reads the user's settings. Of the servers it keeps those of repositories, and not those for deployments.
+func (s *Settings) readMaven(project string) {
+	var m mavenSettings
+	name := s.home(".m2/settings.xml")
+	text := mavenVariable.ReplaceAllStringFunc(s.text(name), func(found string) string {
+		var escaped strings.Builder
+		_ = xml.EscapeText(&escaped, []byte(s.env[found[len("${env."):len(found)-1]])) // a Builder takes everything
+		return escaped.String()
+	})
+	if text != "" && parseXML(text, &m) != nil {
+		s.invalid(name, "XML")
+	}
+	var pom mavenProfile
+	_ = parseXML(s.text(filepath.Join(project, "pom.xml")), &pom) // Maven reports an invalid one
+	var ids []string
+	for _, r := range slices.Concat(pom.Repositories, pom.Plugins) {
+		ids = append(ids, strings.TrimSpace(r.ID))
+	}
+	served := func(list []repository) []repository {
+		return slices.DeleteFunc(list, func(r repository) bool {
+			ids = append(ids, strings.TrimSpace(r.ID))
+			return r.Blocked == "" && s.mirrors(strings.TrimSpace(r.URL)) == nil
+		})
+	}
+	m.Mirrors = served(m.Mirrors)
+	for n, p := range m.Profiles {
+		m.Profiles[n].Repositories, m.Profiles[n].Plugins = served(p.Repositories), served(p.Plugins)
+	}
+	m.Servers = slices.DeleteFunc(m.Servers, func(v mavenServer) bool { return !slices.Contains(ids, strings.TrimSpace(v.ID)) })
+	m.Proxies = s.mavenProxies(m.Proxies)
+	s.deriveFromMaven(m)
+	if len(m.Mirrors)+len(m.Proxies)+len(m.Servers)+len(m.Profiles) == 0 {
+		return
+	}
+	for _, v := range m.Servers {
+		if strings.Contains(s.credential(strings.TrimSpace(v.Password)), "{") { // "Password Encryption" of Maven
+			s.write("maven/.m2/settings-security.xml", s.text(s.home(".m2/settings-security.xml")))
+		}
+	}
+	written, _ := xml.Marshal(m) // its types all have a form
+	s.write("maven/.m2/settings.xml", string(written))
+	s.lines = append(s.lines, mavenLines)
+}
+
+// mavenLines move the home folder for Maven and its wrapper, but not their downloads. MAVEN_ARGS is only read since 3.9.
+const mavenLines = `export MAVEN_USER_HOME="${MAVEN_USER_HOME:-${HOME-}/.m2}"
+export MAVEN_OPTS="-Duser.home=` + memory + `/maven -Dmaven.repo.local=${HOME-}/.m2/repository ${MAVEN_OPTS-}"`
+
+// mavenProxies returns the active proxies, or else those of the variables, which Java does not read.
+func (s *Settings) mavenProxies(list []mavenProxy) []mavenProxy {
+	list = slices.DeleteFunc(list, func(p mavenProxy) bool { return strings.TrimSpace(p.Active) == "false" })
+	for _, p := range list {
+		s.proxy(net.JoinHostPort(strings.TrimSpace(p.Host), cmp.Or(strings.TrimSpace(p.Port), "8080")))
+		s.credential(strings.TrimSpace(p.Password))
+	}
+	if len(list) > 0 {
+		return list
+	}
+	var except []string
+	for _, host := range strings.Fields(strings.ReplaceAll(s.Proxy["no_proxy"], ",", " ")) {
+		host = strings.TrimLeft(host, "*.")
+		except = append(except, cmp.Or(host, "*"), "*."+host)
+	}
+	for _, scheme := range []string{"https", "http"} {
+		if u, err := url.Parse(s.Proxy[scheme+"_proxy"]); err == nil && u.Host != "" {
+			password, _ := u.User.Password()
+			list = append(list, mavenProxy{
+				ID: scheme, Protocol: scheme, Host: u.Hostname(), Port: cmp.Or(u.Port(), "80"),
+				Username: u.User.Username(), Password: password, Except: strings.Join(except, "|"),
+			})
+		}
+	}
+	return list
+}
+
+// deriveFromMaven gives the wrapper of Maven and Gradle the mirror of Maven Central, and Gradle the proxy.
+func (s *Settings) deriveFromMaven(m mavenSettings) {
+	var script, options string
+	groovy := strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`)
+	quote := func(text string) string { return "'" + groovy.Replace(strings.TrimSpace(text)) + "'" }
+	if len(m.Proxies) > 0 {
+		p := m.Proxies[0]
+		for _, scheme := range []string{"http", "https"} { // "Networking with Gradle"
+			options += fmt.Sprintf(" -D%[1]s.proxyHost=%s -D%[1]s.proxyPort=%[3]s", scheme, strings.TrimSpace(p.Host),
+				cmp.Or(strings.TrimSpace(p.Port), "8080"))
+			script += fmt.Sprintf("System.setProperty('%s.nonProxyHosts', %s)\n", scheme, quote(p.Except))
+			if p.Username != "" {
+				script += fmt.Sprintf("System.setProperty('%[1]s.proxyUser', %s)\nSystem.setProperty('%[1]s.proxyPassword', %[3]s)\n",
+					scheme, quote(p.Username), quote(p.Password))
+			}
+		}
+		s.set("GRADLE_OPTS", options[1:])
+	}
+	if at := slices.IndexFunc(m.Mirrors, isOfCentral); at >= 0 {
+		mirror, server := m.Mirrors[at], mavenServer{}
+		if at := slices.IndexFunc(m.Servers, func(v mavenServer) bool { return v.ID == mirror.ID }); at >= 0 {
+			server = m.Servers[at]
+		}
+		s.set("MVNW_REPOURL", strings.TrimSuffix(strings.TrimSpace(mirror.URL), "/")) // "Maven Wrapper"
+		s.set("MVNW_USERNAME", strings.TrimSpace(server.Username))
+		s.set("MVNW_PASSWORD", strings.TrimSpace(server.Password))
+		script += fmt.Sprintf(gradleMirror, quote(mirror.URL), quote(server.Username), quote(server.Password))
+	}
+	if script != "" {
+		s.lines = append(s.lines, fmt.Sprintf(gradleLines, s.write("init.gradle", script)))
+	}
+}
+
+// isOfCentral reports whether a mirror stands for Maven Central ("Using Mirrors for Repositories").
+func isOfCentral(r repository) bool {
+	patterns := strings.Fields(strings.ReplaceAll(r.MirrorOf, ",", " "))
+	return r.Blocked == "" && !slices.Contains(patterns, "!central") &&
+		slices.ContainsFunc(patterns, func(p string) bool { return p == "*" || p == "external:*" || p == "central" })
+}
+
+// gradleMirror is an initialization script that replaces Maven Central.
+const gradleMirror = `def address = %s, name = %s, secret = %s
+def mirror = { list -> list.withType(MavenArtifactRepository).all { r ->
+	if (r.url?.host in ['repo.maven.apache.org', 'repo1.maven.org']) {
+		r.url = address
+		if (r.hasProperty('allowInsecureProtocol')) r.allowInsecureProtocol = true
+		if (name) { r.credentials.username = name; r.credentials.password = secret }
+	}
+} }
+settingsEvaluated { s ->
+	mirror(s.pluginManagement.repositories)
+	if (s.hasProperty('dependencyResolutionManagement')) mirror(s.dependencyResolutionManagement.repositories)
+}
+allprojects { p -> mirror(p.buildscript.repositories); mirror(p.repositories) }
+`
+
+// gradleLines link that script for the time of a step, because no variable names one.
+const gradleLines = `roboconf_gradle=${GRADLE_USER_HOME:-${HOME-}/.gradle}/init.d
+if { [ -e gradlew ] || command -v gradle >/dev/null; } && mkdir -p "$roboconf_gradle" 2>/dev/null; then
+	ln -sf %s "$roboconf_gradle/roboconf.gradle" && trap 'rm -f "$roboconf_gradle/roboconf.gradle"' EXIT
+fi`

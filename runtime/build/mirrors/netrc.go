@@ -1,0 +1,44 @@
+package mirrors
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// login is an entry of .netrc, which pip, uv, Poetry, Pipenv and Go read from the file in NETRC.
+type login struct{ machine, name, password string }
+
+// readNetrc takes the entries for the mirrors that were read before. The default entry is for no certain host.
+func (s *Settings) readNetrc() {
+	var text strings.Builder
+	for _, l := range append(s.logins, parseNetrc(s.text(cmp.Or(s.env["NETRC"], s.home(".netrc"))))...) {
+		// Go reads no quotes. A URL still has such a password.
+		if slices.Contains(s.hosts, l.machine) && l.name != "" && l.password != "" && !strings.ContainsAny(l.name+l.password, " \t\n") {
+			fmt.Fprintf(&text, "machine %s login %s password %s\n", l.machine, l.name, s.credential(l.password))
+		}
+	}
+	if text.Len() > 0 {
+		s.set("NETRC", s.write("netrc", text.String()))
+	}
+}
+
+// netrcNoise matches comments, and macros, which end at an empty line ("The .netrc file" in the manual of GNU Inetutils).
+var netrcNoise = regexp.MustCompile(`(?m)^[ \t]*#.*|(^|\s)macdef[ \t].*(\n.+)*`)
+
+func parseNetrc(text string) (list []login) {
+	words := strings.Fields(netrcNoise.ReplaceAllString(text, " "))
+	for n := 0; n+1 < len(words) && words[n] != "default"; n++ {
+		switch key, value := words[n], words[n+1]; {
+		case key == "machine":
+			list, n = append(list, login{machine: value}), n+1
+		case (key == "login" || key == "user") && list != nil:
+			list[len(list)-1].name, n = value, n+1
+		case key == "password" && list != nil:
+			list[len(list)-1].password, n = value, n+1
+		}
+	}
+	return list
+}

@@ -1,0 +1,165 @@
+package mirrors
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The keys of .npmrc that count ("config" and "npmrc" in the manual of npm).
+var (
+	// npmAddress matches registries, and the mirrors from which packages download programs.
+	npmAddress = regexp.MustCompile(`^((@[^:]+:)?registry|disturl|[\w-]+[_-](mirror|binary[_-]host|binary[_-]site))$`)
+	npmSecret  = regexp.MustCompile(`^(//.+:)?(_authToken|_auth|_password)$`)
+	npmFile    = regexp.MustCompile(`^//.+:(certfile|keyfile)$`)
+	npmPlain   = regexp.MustCompile(`^((//.+:)?(username|always-auth)|noproxy|strict-ssl|replace-registry-host|fetch-[a-z-]+)$`)
+
+	npmVariable = regexp.MustCompile(`\$\{(\w+)\??\}`)
+)
+
+// readNpm reads the global file, the user's file and the variables, and writes one file. pnpm and Yarn 1 read it too.
+func (s *Settings) readNpm() {
+	own := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(s.env)) {
+		const prefix = "npm_config_"
+		if strings.HasPrefix(strings.ToLower(name), prefix) && len(name) > len(prefix) && s.env[name] != "" {
+			key := name[len(prefix):]
+			if !strings.HasPrefix(key, "//") { // as loadEnv in @npmcli/config
+				key = strings.ToLower(key[:1] + strings.ReplaceAll(key[1:], "_", "-"))
+			}
+			own[key] = s.env[name]
+		}
+	}
+	values := map[string]string{}
+	for _, file := range []string{cmp.Or(own["globalconfig"], s.globalNpmrc()), cmp.Or(own["userconfig"], s.home(".npmrc"))} {
+		maps.Copy(values, parseNpmrc(npmVariable.ReplaceAllStringFunc(s.text(file), func(found string) string {
+			return s.env[strings.Trim(found, "${?}")]
+		})))
+	}
+	maps.Copy(values, own)
+	var text strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if values[key] = s.npmValue(key, values[key]); values[key] != "" {
+			quoted, _ := json.Marshal(values[key]) // any string has one
+			fmt.Fprintf(&text, "%s=%s\n", key, quoted)
+		}
+	}
+	if text.Len() > 0 {
+		// Otherwise the address of the mirror stays in node_modules/.package-lock.json and in logs.
+		text.WriteString("omit-lockfile-registry-resolved=true\nlogs-max=0\n")
+		s.set("NPM_CONFIG_USERCONFIG", s.write("npmrc", text.String()))
+	}
+	s.deriveFromNpm(values)
+}
+
+// globalNpmrc returns the file etc/npmrc beside the folder of the program node; "" for none.
+func (s *Settings) globalNpmrc() string {
+	for _, dir := range filepath.SplitList(s.env["PATH"]) {
+		if node, err := filepath.EvalSymlinks(filepath.Join(dir, "node")); err == nil && filepath.IsAbs(node) {
+			return filepath.Join(node, "../../etc/npmrc")
+		}
+	}
+	return ""
+}
+
+// npmValue returns the value of a key in a build; "" if it has none there.
+func (s *Settings) npmValue(key, value string) string {
+	switch {
+	case value == "":
+	case npmAddress.MatchString(key):
+		return strings.Join(s.mirrors(value), "")
+	case npmSecret.MatchString(key):
+		return s.credential(value)
+	case npmFile.MatchString(key):
+		return s.bring(value)
+	case npmPlain.MatchString(key):
+		return value
+	case (key == "proxy" || key == "https-proxy") && value != "null" && value != "false":
+		return s.proxy(value)
+	case key == "cafile":
+		s.trust(value)
+	case key == "ca":
+		s.certs.add(value)
+	}
+	return ""
+}
+
+// parseNpmrc returns the values of a file. Those of a key with [] are joined by line ends (the package ini of npm).
+func parseNpmrc(text string) map[string]string {
+	values := map[string]string{}
+	for line := range strings.Lines(text) {
+		key, value, _ := strings.Cut(line, "=")
+		if key, value = strings.TrimSpace(key), strings.TrimSpace(value); key == "" || key[0] == '#' || key[0] == ';' {
+			continue
+		}
+		if len(value) > 1 && value[0] == '\'' && value[len(value)-1] == '\'' {
+			value = value[1 : len(value)-1]
+		} else if !strings.HasPrefix(value, `"`) || json.Unmarshal([]byte(value), &value) != nil {
+			value = strings.TrimSpace(value[:strings.IndexAny(value+";", ";#")])
+		}
+		if name, is := strings.CutSuffix(key, "[]"); is {
+			key, value = name, strings.TrimPrefix(values[name]+"\n"+value, "\n")
+		}
+		values[key] = value
+	}
+	return values
+}
+
+// deriveFromNpm sets the variables of Corepack (its README) and of Yarn 2 and later ("Settings (.yarnrc.yml)"), which do
+// not read .npmrc. Each gets the registry of npm with its credentials, unless the user names another one.
+func (s *Settings) deriveFromNpm(values map[string]string) {
+	registry := strings.TrimSuffix(values["registry"], "/")
+	auth := func(key string) string { // npm takes the longest path that has the key
+		_, place, _ := strings.Cut(registry, ":")
+		for ; len(place) > 1; place = place[:max(0, strings.LastIndex(place, "/"))] {
+			if value := cmp.Or(values[place+"/:"+key], values[place+":"+key]); value != "" {
+				return value
+			}
+		}
+		return values[key]
+	}
+	pair, _ := base64.StdEncoding.DecodeString(auth("_auth")) // npm reports an invalid one
+	if password, _ := base64.StdEncoding.DecodeString(auth("_password")); len(password) > 0 {
+		pair = fmt.Appendf(nil, "%s:%s", auth("username"), password)
+	}
+	name, password, _ := strings.Cut(string(pair), ":")
+	s.credential(password)
+	for address, derived := range map[string]map[string]string{
+		"COREPACK_NPM_REGISTRY": {
+			"COREPACK_NPM_TOKEN": auth("_authToken"), "COREPACK_NPM_USERNAME": name, "COREPACK_NPM_PASSWORD": password,
+		},
+		"YARN_NPM_REGISTRY_SERVER": {"YARN_NPM_AUTH_TOKEN": auth("_authToken"), "YARN_NPM_AUTH_IDENT": string(pair)},
+	} {
+		used := cmp.Or(strings.Join(s.mirrors(strings.TrimSuffix(s.env[address], "/")), ""), registry)
+		s.set(address, used)
+		for variable, value := range derived {
+			if used != registry || registry == "" {
+				value = ""
+			}
+			if value = cmp.Or(s.env[variable], value); !strings.HasSuffix(variable, "USERNAME") {
+				s.credential(value)
+			}
+			s.set(variable, value)
+		}
+	}
+	if u, err := url.Parse(s.vars["YARN_NPM_REGISTRY_SERVER"]); err == nil && u.Scheme == "http" {
+		s.set("YARN_UNSAFE_HTTP_WHITELIST", u.Hostname())
+	}
+	if s.vars["YARN_NPM_AUTH_TOKEN"]+s.vars["YARN_NPM_AUTH_IDENT"] != "" {
+		s.set("YARN_NPM_ALWAYS_AUTH", "true")
+	}
+	if s.Proxy["no_proxy"] == "" || registry == "" { // Yarn knows no exceptions
+		s.set("YARN_HTTP_PROXY", cmp.Or(values["proxy"], s.Proxy["http_proxy"]))
+		s.set("YARN_HTTPS_PROXY", cmp.Or(values["https-proxy"], s.Proxy["https_proxy"]))
+	}
+	if keys, set := s.env["COREPACK_INTEGRITY_KEYS"]; set { // it is empty for a mirror without signatures
+		s.vars["COREPACK_INTEGRITY_KEYS"] = keys
+	}
+}

@@ -1,0 +1,129 @@
+package mirrors
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pelletier/go-toml/v2"
+)
+
+// readPip reads the files of pip in their order, then its variables ("Configuration" in the manual of pip). Pipenv and
+// Poetry get what they can use of it.
+func (s *Settings) readPip() {
+	files := []string{s.system("etc/xdg/pip/pip.conf"), s.system("etc/pip.conf")}
+	if own := s.env["PIP_CONFIG_FILE"]; own == "/dev/null" {
+		files = nil
+	} else if s.text(own) != "" {
+		files = append(files, own)
+	} else {
+		files = append(files, s.home(".pip/pip.conf"), s.config("pip/pip.conf"), s.home("Library/Application Support/pip/pip.conf"))
+	}
+	values := map[string]string{}
+	for _, section := range []string{"global", "install"} {
+		for _, file := range files {
+			maps.Copy(values, parsePipConf(s.text(file), section))
+		}
+	}
+	value := func(name string) string { return cmp.Or(s.env["PIP_"+name], values[name]) }
+	for _, name := range []string{"INDEX_URL", "EXTRA_INDEX_URL", "FIND_LINKS"} {
+		s.set("PIP_"+name, strings.Join(s.mirrors(strings.Fields(value(name))...), " "))
+	}
+	for _, name := range []string{"TRUSTED_HOST", "TIMEOUT", "DEFAULT_TIMEOUT", "RETRIES"} {
+		s.set("PIP_"+name, strings.Join(strings.Fields(value(name)), " "))
+	}
+	if s.vars["PIP_FIND_LINKS"] != "" {
+		s.set("PIP_NO_INDEX", value("NO_INDEX"))
+	}
+	if proxy := value("PROXY"); proxy != "" {
+		s.set("PIP_PROXY", s.proxy(proxy))
+	}
+	s.set("PIP_CLIENT_CERT", s.bring(value("CLIENT_CERT")))
+	s.trust(value("CERT"))
+	for _, name := range []string{"PIPENV_PYPI_MIRROR", "POETRY_PYPI_MIRROR_URL"} { // the latter is that of a plug-in
+		s.set(name, cmp.Or(strings.Join(s.mirrors(s.env[name]), ""), s.vars["PIP_INDEX_URL"]))
+	}
+	for name, value := range s.env {
+		if indexLogin.MatchString(name) {
+			if s.set(name, value); strings.HasSuffix(name, "PASSWORD") {
+				s.credential(value)
+			}
+		}
+	}
+}
+
+// indexLogin matches the variables in which Poetry and uv find the credentials for an index that a project names.
+var indexLogin = regexp.MustCompile(`^(POETRY_HTTP_BASIC|UV_INDEX)_\w+_(USERNAME|PASSWORD)$`)
+
+// parsePipConf returns the options of a section, by the names of their variables without PIP_. An indented line continues
+// a value (configparser of Python).
+func parsePipConf(text, section string) map[string]string {
+	values, inside, key, depth := map[string]string{}, false, "", 0
+	for line := range strings.Lines(text) {
+		indent := len(line) - len(strings.TrimLeft(line, " \t"))
+		line = strings.TrimSpace(line)
+		switch at := strings.IndexAny(line, "=:"); {
+		case line == "" || line[0] == '#' || line[0] == ';':
+		case key != "" && indent > depth:
+			values[key] = strings.TrimSpace(values[key] + "\n" + line)
+		case line[0] == '[':
+			inside, key = strings.HasPrefix(line, "["+section+"]"), ""
+		case inside && at > 0:
+			key = strings.ToUpper(strings.ReplaceAll(strings.TrimLeft(strings.TrimSpace(line[:at]), "-"), "-", "_"))
+			values[key], depth = strings.TrimSpace(line[at+1:]), indent
+		}
+	}
+	return values
+}
+
+// uvFile has the settings of uv.toml that name indexes ("Settings" in the manual of uv).
+type uvFile struct {
+	Index []struct {
+		Name, URL         string
+		Default, Explicit bool
+	}
+	IndexURL string   `toml:"index-url"`
+	Extra    []string `toml:"extra-index-url"`
+	Insecure []string `toml:"allow-insecure-host"`
+	Pip      *uvFile
+}
+
+// readUV reads the settings of uv. Without any, it gets the index of pip.
+func (s *Settings) readUV() {
+	files := []string{s.config("uv/uv.toml"), s.system("etc/uv/uv.toml")}
+	if own := s.env["UV_CONFIG_FILE"]; own != "" {
+		files = []string{own}
+	}
+	main, insecure := s.first("UV_DEFAULT_INDEX", "UV_INDEX_URL"), strings.Fields(s.env["UV_INSECURE_HOST"])
+	others := strings.Fields(s.env["UV_INDEX"] + " " + s.env["UV_EXTRA_INDEX_URL"])
+	unlocked := s.vars["PIP_INDEX_URL"]
+	for _, name := range files {
+		var f uvFile
+		if toml.Unmarshal([]byte(s.text(name)), &f) != nil {
+			s.invalid(name, "TOML")
+		}
+		for _, i := range f.Index {
+			if item := strings.TrimPrefix(i.Name+"="+i.URL, "="); i.Default {
+				main = cmp.Or(main, item)
+			} else if !i.Explicit {
+				others = append(others, item)
+			}
+		}
+		main, others, insecure = cmp.Or(main, f.IndexURL), append(others, f.Extra...), append(insecure, f.Insecure...)
+		if f.Pip != nil {
+			unlocked = cmp.Or(strings.Join(s.mirrors(f.Pip.IndexURL), ""), unlocked)
+		}
+	}
+	s.set("UV_DEFAULT_INDEX", strings.Join(s.mirrors(main), ""))
+	s.set("UV_INDEX", strings.Join(s.mirrors(others...), " "))
+	s.set("UV_INSECURE_HOST", strings.Join(slices.Concat(insecure, strings.Fields(s.vars["PIP_TRUSTED_HOST"])), " "))
+	s.set("UV_PYTHON_INSTALL_MIRROR", strings.Join(s.mirrors(s.env["UV_PYTHON_INSTALL_MIRROR"]), ""))
+	s.set("UV_HTTP_TIMEOUT", s.env["UV_HTTP_TIMEOUT"])
+	s.set("UV_INDEX_STRATEGY", s.env["UV_INDEX_STRATEGY"])
+	s.set("SSL_CLIENT_CERT", s.bring(s.env["SSL_CLIENT_CERT"]))
+	if unlocked != "" { // with another index than that of its lock file, uv sync --locked fails
+		s.lines = append(s.lines, "[ -e uv.lock ] || "+export("UV_DEFAULT_INDEX", unlocked))
+	}
+}

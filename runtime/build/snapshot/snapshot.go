@@ -1,0 +1,134 @@
+// Package snapshot keeps a copy of the files of a project for builders, and remembers the images that were built of it.
+//
+// A builder takes a folder with patterns, and no list of files. The copy has exactly the listed files, whatever their
+// names are. Its unchanged files keep their times, so BuildKit sends only the other ones.
+package snapshot
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/filelock"
+)
+
+// The files of a snapshot. Those with another format need another name; one that cannot be read counts as empty.
+const (
+	lockFile   = "lock"
+	sourceFile = "source"
+	indexFile  = "index.1"
+	imagesFile = "images.1"
+)
+
+const (
+	keptImages = 25
+	keptFor    = 30 * 24 * time.Hour // after its last use
+	lockPause  = 100 * time.Millisecond
+)
+
+// Snapshot is the copy of a folder. One caller at a time has it open.
+type Snapshot struct {
+	source, dir string
+	lock        *filelock.File
+	index       []entry // sorted by name
+}
+
+// Open returns the snapshot of a source that is kept below root. It calls waiting once if another build has it open.
+func Open(ctx context.Context, root, source string, waiting func()) (*Snapshot, error) {
+	sum := sha256.Sum256([]byte(source))
+	s := &Snapshot{source: source, dir: filepath.Join(root, fmt.Sprintf("%x", sum[:12]))}
+	for tries := 0; ; tries++ {
+		err := os.MkdirAll(s.dir, 0o700)
+		if err == nil {
+			s.lock, err = filelock.Open(s.file(lockFile))
+		}
+		if err == nil {
+			break
+		} else if !errors.Is(err, filelock.ErrLocked) && !errors.Is(err, filelock.ErrRemoved) {
+			return nil, err
+		}
+		if tries == 0 {
+			waiting()
+		}
+		select {
+		case <-time.After(lockPause):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	if err := os.WriteFile(s.file(sourceFile), []byte(source), 0o600); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	s.index = load[entry](s.file(indexFile))
+	return s, nil
+}
+
+// Close lets other builds open the snapshot.
+func (s *Snapshot) Close() error { return s.lock.Close() }
+
+func (s *Snapshot) file(name string) string { return filepath.Join(s.dir, name) }
+
+// Dir returns the folder with the copies. Its last name differs between snapshots, because BuildKit keeps the files of
+// a context under that name (sharedKey in build/opt.go of buildx).
+func (s *Snapshot) Dir() string { return s.file("files-" + filepath.Base(s.dir)) }
+
+func load[T any](file string) (list []T) {
+	data, _ := os.ReadFile(file) // then the list is empty
+	if gob.NewDecoder(bytes.NewReader(data)).Decode(&list) != nil {
+		return nil
+	}
+	return list
+}
+
+func save[T any](file string, list []T) error {
+	var data bytes.Buffer
+	if err := gob.NewEncoder(&data).Encode(list); err != nil {
+		return err
+	}
+	return atomicfile.Write(file, data.Bytes(), 0o600)
+}
+
+type built struct{ Fingerprint, Image string }
+
+// Image returns what Remember got for a fingerprint; "" for nothing.
+func (s *Snapshot) Image(fingerprint string) string {
+	for _, b := range load[built](s.file(imagesFile)) {
+		if b.Fingerprint == fingerprint {
+			return b.Image
+		}
+	}
+	return ""
+}
+
+// Remember stores the id of an image with the fingerprint of all that its build read.
+func (s *Snapshot) Remember(fingerprint, image string) error {
+	list := slices.DeleteFunc(load[built](s.file(imagesFile)), func(b built) bool { return b.Fingerprint == fingerprint })
+	return save(s.file(imagesFile), append(list[max(0, len(list)+1-keptImages):], built{fingerprint, image}))
+}
+
+// RemoveUnused removes the snapshots below root whose source is gone, or that were not opened for a month.
+func RemoveUnused(root string) error {
+	entries, err := os.ReadDir(root)
+	for _, e := range entries {
+		dir := filepath.Join(root, e.Name())
+		used, unknown := os.Stat(filepath.Join(dir, sourceFile))
+		source, _ := os.ReadFile(filepath.Join(dir, sourceFile)) // then it counts as gone
+		if _, gone := os.Stat(string(source)); unknown != nil || gone == nil && time.Since(used.ModTime()) < keptFor {
+			continue
+		}
+		if lock, inUse := filelock.Open(filepath.Join(dir, lockFile)); inUse == nil {
+			// The name is free at once, so that a build which begins now gets a new folder.
+			old := fmt.Sprintf("%s-%d", dir, time.Now().UnixNano())
+			err = errors.Join(err, os.Rename(dir, old), lock.Close(), os.RemoveAll(old))
+		}
+	}
+	return err
+}

@@ -1,0 +1,201 @@
+package snapshot
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/internal/gitfiles"
+)
+
+// entry is a file that was copied.
+type entry struct {
+	Name   string
+	Source stat
+	// Racy is set if the file was read so soon after a change that a further one may have left Source the same (see
+	// racy-git in the documentation of git).
+	Racy   bool
+	Sum    string // of the content, or of the target of a link
+	Copied int64  // the time of the copy in nanoseconds
+}
+
+type stat struct {
+	Mode                    fs.FileMode
+	Size, Modified, Changed int64
+	Inode                   uint64
+}
+
+// racyTime is more than the coarsest clock of a file system, the 2 s of FAT.
+const racyTime = 2100 * time.Millisecond
+
+func statOf(info fs.FileInfo) stat {
+	inode, changed := identity(info)
+	return stat{info.Mode(), info.Size(), info.ModTime().UnixNano(), changed, inode}
+}
+
+// Matches reports whether files, sorted by name, are surely those of the last Update. It reads none of them.
+func (s *Snapshot) Matches(files []gitfiles.File) bool {
+	return slices.EqualFunc(s.index, files, func(e entry, f gitfiles.File) bool {
+		return e.Name == f.Name && !e.Racy && e.Source == statOf(f.Info)
+	})
+}
+
+// Digest returns a hash of the names, modes and contents of the last Update.
+func (s *Snapshot) Digest() string {
+	h := sha256.New()
+	var line []byte
+	for _, e := range s.index {
+		line = binary.BigEndian.AppendUint32(append(append(line[:0], e.Name...), 0), uint32(e.Source.Mode))
+		line = append(line, e.Sum...)
+		h.Write(line)
+	}
+	return fmt.Sprintf("%x", h.Sum(nil))
+}
+
+// Update makes Dir have exactly some files of the source, which are sorted by name.
+func (s *Snapshot) Update(ctx context.Context, files []gitfiles.File) error {
+	if err := s.makeFolders(files); err != nil {
+		return err
+	}
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	index := make([]entry, len(files))
+	var next atomic.Int64
+	var work sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		work.Go(func() {
+			buffer := make([]byte, 128<<10)
+			for n := int(next.Add(1)) - 1; n < len(files) && ctx.Err() == nil; n = int(next.Add(1)) - 1 {
+				var err error
+				if index[n], err = s.update(files[n], buffer); err != nil {
+					fail(err)
+				}
+			}
+		})
+	}
+	if work.Wait(); ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	if slices.Equal(s.index, index) {
+		return nil
+	}
+	s.index = index
+	return save(s.file(indexFile), index)
+}
+
+// makeFolders makes the folders of some files, and removes all else but these files. So no link leads out of Dir.
+func (s *Snapshot) makeFolders(files []gitfiles.File) error {
+	isFolder := map[string]bool{".": true}
+	for _, f := range files {
+		isFolder[f.Name] = false
+		for dir := path.Dir(f.Name); !isFolder[dir]; dir = path.Dir(dir) {
+			isFolder[dir] = true
+		}
+	}
+	var folders []string
+	for name, is := range isFolder {
+		if is && name != "." {
+			folders = append(folders, name)
+		}
+	}
+	slices.Sort(folders)
+	for _, name := range slices.Insert(folders, 0, ".") {
+		dir := filepath.Join(s.Dir(), name)
+		entries, err := os.ReadDir(dir)
+		if errors.Is(err, fs.ErrNotExist) {
+			err = errors.Join(os.Mkdir(dir, 0o755), os.Chmod(dir, 0o755)) // whatever the umask is
+		}
+		for _, e := range entries {
+			if folder, wanted := isFolder[path.Join(name, e.Name())]; !wanted || folder != e.IsDir() {
+				err = errors.Join(err, os.RemoveAll(filepath.Join(dir, e.Name())))
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// update copies a file unless its copy is the same.
+func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
+	from, to := filepath.Join(s.source, f.Name), filepath.Join(s.Dir(), f.Name)
+	e = entry{Name: f.Name, Source: statOf(f.Info)}
+	e.Racy = time.Since(time.Unix(0, e.Source.Changed)) < racyTime
+	at, known := slices.BinarySearchFunc(s.index, f.Name, func(e entry, name string) int { return strings.Compare(e.Name, name) })
+	copied, absent := os.Lstat(to)
+	if known && absent == nil && copied.ModTime().UnixNano() == s.index[at].Copied && copied.Size() == e.Source.Size &&
+		s.index[at].Source.Mode == e.Source.Mode {
+		old := s.index[at]
+		if old.Source == e.Source && !old.Racy {
+			return old, nil
+		}
+		if e.Sum, err = read(from, e.Source.Mode, io.Discard, buffer); err != nil || e.Sum == old.Sum {
+			e.Copied = old.Copied
+			return e, err
+		}
+	}
+	if absent == nil {
+		if err := os.Remove(to); err != nil {
+			return e, err
+		}
+	}
+	if e.Sum, err = write(from, to, e.Source.Mode, buffer); err != nil {
+		return e, err
+	}
+	// The copy has the time of now, because BuildKit takes a file with its old size and time for unchanged.
+	if copied, err = os.Lstat(to); err == nil {
+		e.Copied = copied.ModTime().UnixNano()
+	}
+	return e, err
+}
+
+// read writes the content of a file or the target of a link, and returns its hash.
+func read(name string, mode fs.FileMode, to io.Writer, buffer []byte) (string, error) {
+	h := sha256.New()
+	if to = io.MultiWriter(h, to); mode&fs.ModeSymlink != 0 {
+		target, err := os.Readlink(name)
+		if err == nil {
+			_, err = io.WriteString(to, target)
+		}
+		return string(h.Sum(nil)), err
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	_, err = io.CopyBuffer(to, struct{ io.Reader }{f}, buffer) // WriteTo of a file would allocate its own buffer
+	return string(h.Sum(nil)), err
+}
+
+// write copies a file or a link, and returns its hash.
+func write(from, to string, mode fs.FileMode, buffer []byte) (string, error) {
+	if mode&fs.ModeSymlink != 0 {
+		var target strings.Builder
+		sum, err := read(from, mode, &target, buffer)
+		if err != nil {
+			return "", err
+		}
+		return sum, os.Symlink(target.String(), to)
+	}
+	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return "", err
+	}
+	sum, err := read(from, mode, f, buffer)
+	return sum, errors.Join(err, f.Chmod(mode.Perm()), f.Close())
+}
