@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/build"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -67,7 +68,7 @@ func (b buildStep) run(ctx context.Context, t *template.Template) error {
 	defer e.Close()
 	q := b.request(t)
 	file := deployment.LockPath(root, q.Source, b.environment)
-	q.Environ, q.Cache = os.Environ(), filepath.Dir(file)
+	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(file)
 	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
 	if err == nil {
 		err = b.pinPulled(ctx, e, lock)

@@ -210,5 +210,6 @@ func (w *Config) Archive() ([]byte, error) {
 			return nil, err
 		}
 	}
-	return b.Bytes(), archive.Close()
+	err := archive.Close() // it writes the end
+	return b.Bytes(), err
 }

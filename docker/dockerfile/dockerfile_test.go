@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 )
@@ -51,10 +52,15 @@ func TestAnArchiveLacksIgnoredFilesAndTheModel(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add("FROM a AS b\nRUN --mount=x <<E\nE\nCOPY [\"a\", \\\n\"b\"]\n\\\n\nFROM")
-	f.Fuzz(func(_ *testing.T, text string) {
+	f.Fuzz(func(t *testing.T, text string) {
 		file := Parse(text)
 		file.Step("b", 2)
 		file.Copies("a/b")
 		file.NeedsBuildKit()
+		Bases(text, nil)
+		edited, _ := PrefixRuns(WithBases(WithoutCacheMounts(text), map[int]string{1: "x"}), " --f", "c; ")
+		if strings.Count(edited, "\n") != strings.Count(text, "\n") {
+			t.Errorf("%q has other lines than %q", edited, text)
+		}
 	})
 }

@@ -7,12 +7,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/distribution/reference"
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
 )
 
 // chooseBases gets the images whose FROM has a fallback. Where no registry answers, it puts the fallback into the text
@@ -78,18 +80,33 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 	return false, os.WriteFile(mark, []byte(reference.Domain(named)+"\n"), 0o600)
 }
 
+// fallbackPause separates two lines of the progress of a fallback.
+const fallbackPause = 5 * time.Second
+
 // prepareFallback returns the name of the image that replaces a base, and what it has.
 func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has string, err error) {
 	f := fallbackFor(b)
 	f.Files = func(dir string) (map[string][]byte, error) {
-		s, err := j.project.mirrors(ctx, j.Context)
+		s, err := mirrors.Read(ctx, j.project.Mirrors, j.Context)
 		if err != nil {
 			return nil, err
 		}
-		j.progress("finishing the fallback for " + b.Image)
 		return s.Files(dir)
 	}
-	if name, has, err = j.engine.PrepareFallback(ctx, f, j.progress); err != nil || j.Platform == "" {
+	var mu sync.Mutex
+	var last time.Time
+	progress := func(text string) {
+		mu.Lock()
+		defer mu.Unlock()
+		if last.IsZero() {
+			j.progress("making a Debian image in place of " + b.Image + "; this is needed once")
+		} else if time.Since(last) < fallbackPause {
+			return
+		}
+		last = time.Now()
+		j.progress("  " + text)
+	}
+	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil || j.Platform == "" {
 		return name, has, err
 	}
 	id, err := j.engine.Find(ctx, name, j.Platform)

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -41,8 +42,8 @@ type Request struct {
 	Environment string // "" for the lab
 	// Shell returns a variable of the user.
 	Shell func(name string) (string, bool)
-	// Environ has the variables of the user as NAME=VALUE, for the settings of mirrors.
-	Environ []string
+	// Mirrors says where the user's settings for downloads are.
+	Mirrors mirrors.Host
 	// Cache is a folder for what makes the next build faster.
 	Cache string
 	// Seal encrypts a value, see secret.Store.Seal.

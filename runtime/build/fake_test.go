@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
@@ -102,13 +103,13 @@ type texts = map[string]string
 // fixture is a project whose components have an instance, unless their names begin with "unused".
 type fixture struct {
 	Request
-	t      *testing.T
+	t      testing.TB
 	engine *fakeEngine
 	store  secret.Store
 	shell  texts
 }
 
-func newFixture(t *testing.T, recipes, files texts) *fixture {
+func newFixture(t testing.TB, recipes, files texts) *fixture {
 	t.Helper()
 	var graph, instances string
 	all := texts{"Dockerfile": "FROM scratch\nCOPY . .\n"}
@@ -134,7 +135,7 @@ func newFixture(t *testing.T, recipes, files texts) *fixture {
 		Project: filepath.Join(dir, "shop"), Source: filepath.Join(dir, "shop/roboconf"), Seal: f.store.Seal,
 		Shell:    func(name string) (string, bool) { value, set := f.shell[name]; return value, set },
 		Allow:    func(uses []trust.Use) error { return &trust.Needed{Uses: uses} },
-		Progress: func(string) {}, Cache: filepath.Join(dir, "cache"),
+		Progress: func(string) {}, Cache: filepath.Join(dir, "cache"), Mirrors: mirrors.Host{Root: dir},
 	}
 	written := os.CopyFS(dir, fsys)
 	var err error

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/docker/aptconfig"
 	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/model/image"
@@ -153,18 +152,13 @@ func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
 	return j.engine.Build(ctx, b, j.tags, j.progress)
 }
 
-// mirrors returns the settings of the user for the build of a folder.
-func (p *project) mirrors(ctx context.Context, dir string) (*mirrors.Settings, error) {
-	return mirrors.Read(ctx, mirrors.Host{Env: p.Environ, Root: "/", Project: dir, Apt: aptconfig.FromHost})
-}
-
 // mountDir has the files of the mirrors in a step. A mount below /dev leaves no folder in a layer.
 const mountDir = "/dev/.roboconf"
 
 // addMirrors makes the settings of the user secrets of each RUN, which are neither in the image nor in the key of the
 // cache ("Build secrets" in Docker's manual). It writes them into a folder that only the user can read.
 func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error {
-	s, err := j.project.mirrors(ctx, j.Context)
+	s, err := mirrors.Read(ctx, j.project.Mirrors, j.Context)
 	if err != nil {
 		return err
 	}

@@ -24,12 +24,14 @@ import (
 
 // Host says where the settings are.
 type Host struct {
-	Env     []string // as NAME=VALUE
-	Root    string   // the folder that has etc
-	Project string   // its pom.xml says which of the servers of Maven count
+	Env  []string // as NAME=VALUE
+	Root string   // the folder that has etc
 	// Apt returns the settings of apt for a folder of the container; nil for none.
 	Apt func(ctx context.Context, dir string) (*aptconfig.Config, error)
 }
+
+// ThisHost returns where this process finds the settings.
+func ThisHost() Host { return Host{Env: os.Environ(), Root: "/", Apt: aptconfig.FromHost} }
 
 // Settings are those of one user.
 type Settings struct {
@@ -52,8 +54,8 @@ type Settings struct {
 	errs   []error
 }
 
-// Read returns the settings of a host. A file of settings that its tool would refuse is an error.
-func Read(ctx context.Context, h Host) (*Settings, error) {
+// Read returns the settings of a host for the project in a folder. A file that its tool would refuse is an error.
+func Read(ctx context.Context, h Host, project string) (*Settings, error) {
 	s := &Settings{
 		Proxy: map[string]string{}, root: h.Root,
 		env: map[string]string{}, vars: map[string]string{}, files: map[string]string{},
@@ -68,7 +70,7 @@ func Read(ctx context.Context, h Host) (*Settings, error) {
 	s.readUV()
 	s.readNpm()
 	s.readGo()
-	s.readMaven(h.Project)
+	s.readMaven(project)
 	s.readNetrc()
 	if h.Apt != nil {
 		apt, err := h.Apt(ctx, aptDir)
