@@ -2,6 +2,7 @@ package docker
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -17,7 +18,7 @@ import (
 
 // Fallback describes an image that replaces an official one where no registry answers: Base with Debian packages.
 type Fallback struct {
-	Packages []string
+	Packages []string // the runtime first
 	// Script runs in sh after the installation. The last line of its output says what the image has.
 	Script string
 	// Env has the variables of the image, as NAME=VALUE without blanks.
@@ -26,6 +27,8 @@ type Fallback struct {
 	Files func(dir string) (map[string][]byte, error)
 }
 
+func (f Fallback) runtime() string { return append(slices.Clip(f.Packages), "")[0] }
+
 // labelFallback is the last line of Fallback.Script.
 const labelFallback = "rbc.fallback"
 
@@ -33,7 +36,7 @@ const labelFallback = "rbc.fallback"
 func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
 	base, packages := Base(), slices.Compact(slices.Sorted(slices.Values(append([]string{"ca-certificates"}, f.Packages...))))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, packages, f.Script, f.Env))
-	first := strings.ReplaceAll(append(slices.Clip(f.Packages), "debian")[0], "+", "x")
+	first := strings.ReplaceAll(cmp.Or(f.runtime(), "debian"), "+", "x")
 	i := Image{Tag: fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4]), Packages: packages, On: &base, fallback: &f}
 	if _, err := e.Prepare(ctx, i, progress); err != nil {
 		return "", "", err

@@ -72,7 +72,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	script := installScript
 	if i.fallback != nil {
-		script = usualCertificates + script
+		script, env = usualCertificates+script, append(env, "RUNTIME="+i.fallback.runtime())
 	}
 	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
@@ -136,9 +136,10 @@ mkdir -p /usr/share/man/man1 /usr/share/man/man8
 lacks() { for p in $PACKAGES; do [ "$(dpkg-query -W -f '${db:Status-Status}' $p 2>/dev/null)" = installed ] || return 0; done; return 1; }
 if lacks; then
 	apt-get -q -o APT::Status-Fd=1 update || true # one mirror of several may be gone
-	if ! apt-get -s install -- $PACKAGES >/dev/null 2>&1; then # a package may include another one, and conflict with it
-		provided=$(apt-cache show --no-all-versions -- $PACKAGES 2>/dev/null | sed -n 's/^Provides://p' | tr , ' ')
-		PACKAGES=$(for p in $PACKAGES; do printf '%s\n' $provided | grep -qxF -- $p || echo $p; done)
+	# A runtime from another repository has parts in it that Debian packs apart, and conflicts with those.
+	fits() { apt-get -s install -- "$@" >/dev/null 2>&1; }
+	if [ "$RUNTIME" ] && ! fits $PACKAGES; then
+		PACKAGES=$(for p in $PACKAGES; do if fits $RUNTIME $p || ! fits $p; then echo $p; fi; done)
 	fi
 	apt-get -q -o APT::Status-Fd=1 install -- $PACKAGES $USUAL
 	# What is known of the image's own mirrors stays: packages can be installed without an update first, as on any server.

@@ -47,13 +47,9 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 const versionScript = `has=" with %[1]s $(dpkg-query -W -f '${Version}' %[1]s | sed -E 's/^[0-9]+://; s/[-+~].*//')"
 `
 
-// languagesScript lets pip install for the whole system (PEP 668), and adds the programs of the image node.
+// languagesScript lets pip install for the whole system (PEP 668), and adds Yarn, which the image node has.
 const languagesScript = `rm -f /usr/lib/python3*/EXTERNALLY-MANAGED
-if command -v npm >/dev/null; then
-	command -v corepack >/dev/null || npm install --global --no-bin-links corepack@0.31 </dev/null
-	command -v corepack >/dev/null || ln -s "$(npm root --global)/corepack/dist/corepack.js" /usr/local/bin/corepack
-	command -v yarn >/dev/null || npm install --global yarn@1 </dev/null
-fi
+if command -v npm >/dev/null && ! command -v yarn >/dev/null; then npm install --global yarn@1 </dev/null; fi
 `
 
 // goScript replaces the Go of Debian with the newest release that matches a pattern. The command go downloads it, and
