@@ -60,7 +60,7 @@ func CopyInPlace(names ...string) (all Step) {
 // NeedOneDatabase is Need for a program that may have drivers for several SQL databases, and uses one. It proposes the
 // first of them, or none if the program has an embedded one too.
 func (d *Description) NeedOneDatabase(p *Project, n Need, embedded bool) {
-	isSQL := func(n Need) bool { return n.Service == PostgreSQL || n.Service == MariaDB }
+	isSQL := func(n Need) bool { return n.Service.IsSQL() }
 	at := slices.IndexFunc(d.Needs, isSQL)
 	switch {
 	case !isSQL(n) || at < 0 && !embedded:

@@ -2,6 +2,7 @@ package detect
 
 import (
 	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -10,28 +11,28 @@ import (
 // DataDir is the folder of an image that has the Data of its description. All processes share it as a volume.
 const DataDir = "/home/" + AppUser + "/data"
 
-var (
-	sqlite = regexp.MustCompile(`(?i)sqlite`)
-	// databaseFile matches the name of such a file in quotes, in a URL, or as the value of a setting.
-	databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database: )(?:\\./)?(/?[\\w-][\\w./-]*\\.(?:db|sqlite3?))(?:[\"'`?]|$)")
-)
+// databaseFile matches the name of such a file in quotes, in a URL, or as the value of a setting.
+var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database: )(?:\\./)?(/?(?:\\.\\./)*[\\w-][\\w./-]*\\.(?:db|sqlite3?))(?:[\"'`?]|$)")
+
+// besideFile matches a line whose path begins at the folder of its file, and not at that of the program.
+var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
 
 // findData adds the files of SQLite that the code names, because a new image would lose what they hold.
 func (p *Project) findData(d *Description) {
-	uses := p.Search(sqlite)
-	if len(uses) == 0 {
+	if !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
+		text, _ := p.read(name) // the build may not need it
+		return strings.Contains(strings.ToLower(text), "sqlite")
+	}) {
 		return
 	}
 	for _, m := range p.Search(databaseFile) {
-		// The name may be relative to the folder of the program, or to that of its file.
 		name := strings.TrimPrefix(m.Groups[1], "/")
-		for _, name := range []string{name, path.Join(path.Dir(m.At.File), name)} {
-			kept := func(have string) bool {
-				return have == name || strings.HasSuffix(have, "/") && strings.HasPrefix(name, have)
-			}
-			if !strings.Contains(name, "..") && !slices.ContainsFunc(d.Data, kept) {
-				d.Data = append(d.Data, name)
-			}
+		if besideFile.MatchString(p.LineAt(m.At)) {
+			name = path.Join(path.Dir(m.At.File), name)
+		}
+		known := func(have string) bool { return path.Base(have) == path.Base(name) }
+		if filepath.IsLocal(name) && !strings.HasPrefix(name, "django.") && !slices.ContainsFunc(d.Data, known) {
+			d.Data = append(d.Data, name)
 		}
 	}
 }
@@ -42,14 +43,8 @@ func (d *Description) keepData() Step {
 	if len(d.Data) == 0 {
 		return Step{}
 	}
-	var lines []string
-	for _, name := range d.Data {
-		from, to := path.Join(AppDir, name), path.Join(DataDir, name)
-		lines = append(lines, Line("mkdir -p %s %s", path.Dir(from), path.Dir(to)), Line("{ [ ! -e %s ] || mv %s %s; }", from, from, to))
-		if strings.HasSuffix(name, "/") {
-			lines = append(lines, Line("mkdir -p %s", to))
-		}
-		lines = append(lines, Line("ln -s %s %s", to, from))
-	}
-	return Steps(Comment("Data stays in a volume."), Run(lines...))
+	return Steps(Comment("Data stays in a volume."), Run(
+		Line("for f in"+strings.Repeat(" %s", len(d.Data)), d.Data...)+Line(`; do at=%s/"${f%/}" to=%s/"$f"`, AppDir, DataDir),
+		`mkdir -p "${at%/*}" "${to%/*}"`, `{ [ ! -e "$at" ] || cp -aT "$at" "$to"; }`, `rm -rf "$at"`,
+		`ln -s "$to" "$at" || exit; done`))
 }

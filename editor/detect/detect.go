@@ -8,7 +8,9 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -43,9 +45,9 @@ type Description struct {
 	Worker bool
 	// Port is the value of PORT; 0 for DefaultPort.
 	Port uint16
-	// Release is a line that runs to its end before the program starts, such as a migration. A Procfile replaces it.
+	// Release is a line that runs to its end before the program starts, such as a migration. That of a Procfile replaces it.
 	Release string
-	// Env has variables for all processes that are no part of the image.
+	// Env has variables for all processes that are no part of the image. The user's own values win. See Secret.
 	Env map[string]string
 
 	// Needs are the services that its drivers suggest.
@@ -68,6 +70,10 @@ type Choices struct {
 	App string
 	// Start is the command of the web process.
 	Start string
+	// Port replaces that of the description.
+	Port uint16
+	// Needs replace the services that are proposed, unless they are nil.
+	Needs []Service
 }
 
 // ErrNoProgram is the error for a folder that no language recognises.
@@ -93,31 +99,71 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	if p.App != "" && p.Apps == nil {
 		return nil, fmt.Errorf("--app %s: this %s project has only one program; leave it out", p.App, l.Name)
 	}
-	if d.Start = cmp.Or(p.Start, p.Processes[WebProcess], d.Start); d.Start == "" && len(p.Processes) == 0 {
+	if p.applyProcfile(d); d.Start == "" && !p.hasWorkers() {
 		return nil, &NoStartError{l.Name, p.Manifest}
 	}
-	if len(p.Processes) > 0 || p.Start != "" {
-		d.Release, d.Worker = releaseOf(p, d), p.Start == "" && p.Processes[WebProcess] == ""
-	}
-	d.Port = cmp.Or(d.Port, DefaultPort)
+	d.Port = cmp.Or(p.Port, d.Port, DefaultPort)
+	p.findSecrets(d)
 	p.readAppJSON(d)
+	p.readAptfile(d)
 	p.findData(d)
-	if p.err == nil {
+	p.settleNeeds(d)
+	if p.settleRelease(d); p.err == nil {
 		_, p.err = d.Dockerfile()
 	}
 	return d, p.err
 }
 
-// releaseOf returns the release command of a project whose user named its processes.
-func releaseOf(p *Project, d *Description) string {
-	if len(p.Processes) == 0 {
-		return d.Release
+// Services returns a description with only the services of a project, for one that has its own Dockerfile. That decides
+// how it is built, so nothing is an error or a finding.
+func Services(languages []Language, p *Project) *Description {
+	d := &Description{}
+	if l, err := p.choose(languages); err == nil {
+		if whole := l.Describe(p); whole != nil {
+			d.Needs, d.Variables = whole.Needs, whole.Variables
+		}
 	}
-	line := p.Processes[ReleaseProcess]
-	if line == "" && d.Release != "" && !strings.Contains(p.Text(procfile), "migrate") {
-		p.Note(Place{File: procfile}, "nothing runs the migrations; for that, add the line: release: %s", d.Release)
+	p.readAppJSON(d)
+	p.Findings, p.Apps, d.Env = nil, nil, nil
+	p.settleNeeds(d)
+	return d
+}
+
+// applyProcfile replaces the commands that a language found by those that the user wrote.
+func (p *Project) applyProcfile(d *Description) {
+	if line := cmp.Or(p.Start, p.Processes[WebProcess]); line != "" {
+		d.Start, d.Worker = line, false
+	} else if p.hasWorkers() {
+		d.Start, d.Worker = "", true
 	}
-	return line
+}
+
+// settleRelease keeps the migration that a language found only if the user runs none, and only for a database of the
+// application, because .env may name one with real data.
+func (p *Project) settleRelease(d *Description) {
+	own := len(d.Data) > 0 || slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service.IsSQL() })
+	switch line := p.Processes[ReleaseProcess]; {
+	case line != "" || slices.ContainsFunc(p.Commands(), migration.MatchString):
+		d.Release = line
+	case d.Release != "" && !own:
+		p.Note(Place{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
+			"for one, write into a Procfile: release: %s", d.Release)
+		d.Release = ""
+	}
+}
+
+var migration = regexp.MustCompile(`migrate|upgrade|db:prepare`)
+
+// hasWorkers reports whether the Procfile has a process that keeps running, besides the web process.
+func (p *Project) hasWorkers() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(p.Processes)), func(name string) bool {
+		return name != WebProcess && name != ReleaseProcess && !IsInteractive(name)
+	})
+}
+
+// IsInteractive reports whether a name is a usual one for a process that users start by hand.
+func IsInteractive(process string) bool {
+	return slices.Contains([]string{"console", "shell", "rake"}, process)
 }
 
 // choose returns the language of a project, and sets its Manifest.

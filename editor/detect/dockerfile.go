@@ -185,13 +185,15 @@ func array(words []string) string {
 // compound matches a line that exec cannot run: one with several commands, or with an assignment first.
 var compound = regexp.MustCompile("[&|;()`\n]|^\\w+=|^(exec|cd|if|for|while|source|\\.) ")
 
+var inQuotes = regexp.MustCompile(`\\.|'[^']*'|"(?:[^"\\]|\\.)*"`)
+
 // Command returns the words that run a line. A single command replaces its shell, so that it gets the signal to stop.
 func Command(line string) []string {
 	words := strings.Fields(line)
 	if !slices.ContainsFunc(words, func(word string) bool { return shellword.Join(word) != word }) && !compound.MatchString(line) {
 		return words
 	}
-	if !compound.MatchString(line) {
+	if !compound.MatchString(inQuotes.ReplaceAllString(line, "''")) {
 		line = "exec " + line
 	}
 	return []string{"bash", "-c", line}

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sorting"
@@ -28,6 +29,8 @@ const procfile = packages.Procfile
 // empty values.
 type Project struct {
 	Choices
+	// Chosen reports whether the user named the Manifest.
+	Chosen bool
 	// Files are sorted, and have slashes.
 	Files []string
 	// Processes has the commands of the Procfile by their names.
@@ -39,7 +42,8 @@ type Project struct {
 
 	fsys  fs.FS
 	texts map[string]string
-	code  []string // the files that Search reads; nil until it is called
+	code  []string        // the files that Search reads; nil until it is called
+	words map[string]bool // those in capitals, in these files; nil until they are needed
 	err   error
 }
 
@@ -68,6 +72,7 @@ type Finding struct {
 // NewProject returns a project with these files of a folder.
 func NewProject(fsys fs.FS, files []string, c Choices) *Project {
 	p := &Project{Choices: c, Files: files, Processes: map[string]string{}, fsys: fsys, texts: map[string]string{}}
+	p.Chosen = c.Manifest != ""
 	for _, e := range packages.ParseProcfile(p.Text(procfile)) {
 		if e.Name != "" {
 			p.Processes[e.Name] = e.Command
@@ -144,6 +149,17 @@ func (p *Project) Find(name, text string) Place {
 	return placeOf(name, p.Text(name), strings.Index(p.Text(name), text))
 }
 
+// LineAt returns the line at a place; "" for a whole file.
+func (p *Project) LineAt(at Place) string {
+	n := 0
+	for line := range strings.SplitSeq(p.Code(at.File), "\n") {
+		if n++; n == at.Line {
+			return line
+		}
+	}
+	return ""
+}
+
 func placeOf(name, text string, offset int) Place {
 	if offset < 0 {
 		return Place{File: name}
@@ -158,8 +174,8 @@ type Match struct {
 	Groups []string
 }
 
-// Search reads at most this many files, each of at most this size, so that a large project takes no longer.
-const mostSearched, largestSearched = 600, 256 << 10
+// Search reads at most this many files and bytes, so that a large project takes no longer.
+const mostSearched, largestSearched, bytesSearched = 600, 128 << 10, 1 << 20
 
 var (
 	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env\.\w+$`)
@@ -194,18 +210,33 @@ func (p *Project) codeFiles() []string {
 	names := slices.Clone(p.Files)
 	sorting.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	p.code = []string{}
+	left := int64(bytesSearched)
 	for _, name := range names {
-		if len(p.code) == mostSearched {
+		if len(p.code) == mostSearched || left <= 0 {
 			break
 		}
 		if !codeFile.MatchString(path.Base(name)) || otherCode.MatchString(name) {
 			continue
 		}
 		if info, err := fs.Stat(p.fsys, name); err == nil && info.Size() <= largestSearched {
-			p.code = append(p.code, name)
+			p.code, left = append(p.code, name), left-info.Size()
 		}
 	}
 	return p.code
+}
+
+// mentions reports whether the code has a name in capitals as a whole word.
+func (p *Project) mentions(name string) bool {
+	if p.words == nil {
+		p.words = map[string]bool{}
+		for _, file := range p.codeFiles() {
+			text, _ := p.read(file) // the build may not need it
+			for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r != '_' && !unicode.IsUpper(r) }) {
+				p.words[word] = true
+			}
+		}
+	}
+	return p.words[name]
 }
 
 // Note adds a finding about something that was assumed or left out.

@@ -1,7 +1,12 @@
 package detect
 
 import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
 	"slices"
+	"strings"
 )
 
 // Service is a database, a cache or a queue. Its value is the name of its package, or else of its image.
@@ -9,20 +14,95 @@ import (
 // The variables that bind it have the placeholders {url}, {host}, {port}, {database}, {user} and {password}.
 type Service string
 
-// The services that drivers suggest.
+// The services that a project can get.
 const (
 	PostgreSQL Service = "postgresql"
 	MariaDB    Service = "mariadb"
-	Redis      Service = "redis"
-	Memcached  Service = "memcached"
-	RabbitMQ   Service = "rabbitmq"
 	MongoDB    Service = "mongodb"
+	Memcached  Service = "memcached"
+	Redis      Service = "redis"
+	RabbitMQ   Service = "rabbitmq"
+	Mosquitto  Service = "mosquitto"
+	OpenLDAP   Service = "openldap"
 )
+
+// kind describes a service.
+type kind struct {
+	Service
+	// facet is the one that its package provides; "" if there is no package.
+	facet string
+	// aliases are its other names in --needs, in the add-ons of app.json, and as an image.
+	aliases string
+	// urls are the variables for its URL. The first one is always set, the others if the project names them.
+	urls string
+	// prefixes begin the variables for the parts of that URL, such as DB_HOST.
+	prefixes string
+}
+
+const sqlURLs = "DATABASE_URL DATABASE_URI DB_URL DB_URI SQLALCHEMY_DATABASE_URI SQLALCHEMY_DATABASE_URL DB_CONNECTION_STRING "
+
+// kinds are in the order in which their variables are set, so a later one wins.
+var kinds = []kind{
+	{MariaDB, "mysql", "mysql jawsdb cleardb", sqlURLs + "MYSQL_URL JAWSDB_URL CLEARDB_DATABASE_URL", "DB_ DATABASE_ SQL_ MYSQL_ MYSQL"},
+	{
+		PostgreSQL, "postgres", "postgres sql postgis pgvector", sqlURLs + "POSTGRES_URL POSTGRES_URI PG_URL",
+		"DB_ DATABASE_ SQL_ POSTGRES_ PG_ PG",
+	},
+	{MongoDB, "", "mongo mongolab", "MONGODB_URI MONGO_URI MONGODB_URL MONGO_URL MONGOLAB_URI", "MONGO_ MONGODB_"},
+	{Memcached, "memcached", "", "CACHE_URL MEMCACHED_URL", "MEMCACHED_"},
+	{
+		Redis, "redis", "cache valkey rediscloud",
+		"REDIS_URL REDIS_URI REDISCLOUD_URL CACHE_URL CELERY_BROKER_URL CELERY_RESULT_BACKEND BROKER_URL", "REDIS_ REDIS",
+	},
+	{RabbitMQ, "amqp", "amqp cloudamqp", "AMQP_URL RABBITMQ_URL CLOUDAMQP_URL CELERY_BROKER_URL BROKER_URL", "RABBITMQ_ AMQP_"},
+	{Mosquitto, "mqtt", "mqtt", "MQTT_URL", "MQTT_"},
+	{OpenLDAP, "ldap", "ldap", "LDAP_URL", "LDAP_"},
+}
+
+func (s Service) index() int {
+	return slices.IndexFunc(kinds, func(k kind) bool { return k.Service == s })
+}
+
+// Facet returns the facet that a program imports from the package of a service; "" if it has no package.
+func (s Service) Facet() string { return kinds[s.index()].facet }
+
+// IsSQL reports whether a service is a relational database.
+func (s Service) IsSQL() bool { return s == PostgreSQL || s == MariaDB }
+
+// ServiceNamed returns the service with a name, a facet or the name of an image.
+func ServiceNamed(name string) (Service, error) {
+	var known []string
+	for _, k := range kinds {
+		if name == string(k.Service) || slices.Contains(strings.Fields(k.aliases), name) {
+			return k.Service, nil
+		}
+		known = append(known, string(k.Service))
+	}
+	return "", fmt.Errorf("there is no service %q; choose among %s", name, strings.Join(known, ", "))
+}
+
+// ParseNeeds returns the services that a user named. The word none names no service, and the result is never nil.
+func ParseNeeds(words []string) ([]Service, error) {
+	services := []Service{}
+	for _, word := range words {
+		if word = strings.ToLower(strings.TrimSpace(word)); word != "none" {
+			s, err := ServiceNamed(word)
+			if err != nil {
+				return nil, fmt.Errorf("%w, or none", err)
+			}
+			services = append(services, s)
+		}
+	}
+	if slices.Contains(services, PostgreSQL) && slices.Contains(services, MariaDB) {
+		return nil, errors.New("postgresql and mariadb would both be DATABASE_URL; choose one, and add the other with: roboconf add")
+	}
+	return services, nil
+}
 
 // Need is a service with the reason why it is proposed.
 type Need struct {
 	Service Service
-	Driver  string
+	Driver  string // "" if the user asked for it
 	At      Place
 }
 
@@ -33,4 +113,67 @@ func (d *Description) Need(s Service, driver string, at Place) {
 	}
 }
 
-func (p *Project) readAppJSON(*Description) {}
+// settleNeeds replaces the proposals by the user's choice. Of two relational databases it keeps one.
+func (p *Project) settleNeeds(d *Description) {
+	if p.Needs != nil {
+		d.Needs = nil
+		for _, s := range p.Needs {
+			d.Need(s, "", Place{})
+		}
+	} else if at := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service == MariaDB }); at >= 0 &&
+		slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == PostgreSQL }) {
+		p.Note(d.Needs[at].At, "%s gets no server, because there is PostgreSQL; to choose: roboconf init --needs mariadb", d.Needs[at].Driver)
+		d.Needs = slices.Delete(d.Needs, at, at+1)
+	}
+	slices.SortFunc(d.Needs, func(a, b Need) int { return a.Service.index() - b.Service.index() })
+}
+
+// suffixes end the variables for the parts of a URL.
+var suffixes = map[string]string{
+	"HOST": "{host}", "HOSTNAME": "{host}", "SERVER": "{host}", "PORT": "{port}", "USER": "{user}", "USERNAME": "{user}",
+	"PASSWORD": "{password}", "PASS": "{password}", "DATABASE": "{database}", "NAME": "{database}", "DB": "{database}",
+}
+
+// Bindings returns the variables that give a service to the program: the usual URL, those of its framework, and the
+// usual ones that its code names.
+func (d *Description) Bindings(p *Project, s Service) map[string]string {
+	k, variables := kinds[s.index()], map[string]string{}
+	urls := strings.Fields(k.urls)
+	url := "{url}"
+	if own, has := d.Variables[s][urls[0]]; has {
+		url = own
+	}
+	for _, name := range urls {
+		if p.mentions(name) {
+			variables[name] = url
+		}
+	}
+	// Without a URL, the drivers of PostgreSQL read these themselves (its manual, "Environment Variables").
+	implicit := s == PostgreSQL && len(variables)+len(d.Variables[s]) == 0
+	for prefix := range strings.FieldsSeq(k.prefixes) {
+		for suffix, part := range suffixes { // any order: each has its own name
+			name := prefix + suffix
+			byDriver := implicit && slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
+			if byDriver || p.mentions(name) && (part != "{database}" || s.IsSQL()) {
+				variables[name] = part
+			}
+		}
+	}
+	variables[urls[0]] = url
+	maps.Copy(variables, d.Variables[s])
+	return variables
+}
+
+var placeholder = regexp.MustCompile(`\{(url|host|port|database|user|password)\}`)
+
+// Fill replaces the placeholders in the value of a binding. value gets their names.
+func Fill(text string, value func(part string) string) string {
+	return placeholder.ReplaceAllStringFunc(text, func(match string) string { return value(strings.Trim(match, "{}")) })
+}
+
+// Imported returns the value of a binding for a recipe, with the variables that it imports from the package of the service.
+func (s Service) Imported(text string) string {
+	return Fill(text, func(part string) string {
+		return "{{" + s.Facet() + "_0_" + strings.Replace(part, "host", "ip", 1) + "}}"
+	})
+}

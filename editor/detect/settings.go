@@ -1,0 +1,117 @@
+package detect
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// Secret is the value in Description.Env that stands for a random secret, which all processes share.
+const Secret = "{secret}"
+
+func (d *Description) setEnv(name, value string) {
+	if d.Env == nil {
+		d.Env = map[string]string{}
+	}
+	d.Env[name] = value
+}
+
+// secretNames are the variables whose value only has to be secret, because a program signs its sessions with it.
+var secretNames = []string{
+	"SECRET_KEY", "DJANGO_SECRET_KEY", "FLASK_SECRET_KEY", "JWT_SECRET", "JWT_SECRET_KEY", "SESSION_SECRET", "COOKIE_SECRET",
+	"AUTH_SECRET", "NEXTAUTH_SECRET",
+}
+
+// findSecrets adds the secrets that the code reads from its environment.
+func (p *Project) findSecrets(d *Description) {
+	for _, name := range secretNames {
+		if !p.mentions(name) {
+			continue
+		}
+		read := regexp.MustCompile(`(?:[(\[]\s*["']|env\.|\$\{)` + name + `\b`)
+		if slices.ContainsFunc(p.Search(read), func(m Match) bool { return !strings.HasPrefix(m.Groups[0], "[") || p.readsEnviron(m) }) {
+			d.setEnv(name, Secret)
+		}
+	}
+}
+
+// readsEnviron tells environ["NAME"] from config["NAME"].
+func (p *Project) readsEnviron(m Match) bool {
+	text := p.Text(m.At.File)
+	return strings.Contains(text, "environ"+m.Groups[0]) || strings.Contains(strings.ToLower(text), "env"+strings.ToLower(m.Groups[0]))
+}
+
+const appJSON = "app.json"
+
+var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+
+// readAppJSON adds the add-ons and variables of an app.json (Heroku, "app.json Schema"). Other tools use that name too,
+// so a file of another form is skipped.
+func (p *Project) readAppJSON(d *Description) {
+	var app struct {
+		Addons []json.RawMessage
+		Env    map[string]json.RawMessage
+	}
+	if text, _ := p.read(appJSON); json.Unmarshal([]byte(withoutComments(text)), &app) != nil {
+		return
+	}
+	for _, raw := range app.Addons {
+		var addon struct{ Plan string }
+		if json.Unmarshal(raw, &addon.Plan) != nil {
+			_ = json.Unmarshal(raw, &addon) // an entry of another form has no name
+		}
+		name, _, _ := strings.Cut(addon.Plan, ":")
+		if s, err := ServiceNamed(strings.TrimPrefix(name, "heroku-")); err == nil {
+			d.Need(s, name, p.Find(appJSON, name))
+		} else if name != "" {
+			p.Note(p.Find(appJSON, name), "the add-on %s is left out; put its variables into .env", name)
+		}
+	}
+	var missing []string
+	for _, name := range slices.Sorted(maps.Keys(app.Env)) {
+		var v struct {
+			Value, Generator string
+			Required         *bool
+		}
+		if json.Unmarshal(app.Env[name], &v.Value) != nil {
+			_ = json.Unmarshal(app.Env[name], &v) // an entry of another form has no value
+		}
+		switch {
+		case !variableName.MatchString(name):
+		case v.Generator == "secret":
+			d.setEnv(name, Secret)
+		case v.Value != "" && !strings.ContainsAny(v.Value, "{}"):
+			d.setEnv(name, v.Value)
+		case *cmp.Or(v.Required, new(true)) && d.Env[name] == "":
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) > 0 {
+		p.Warn(p.Find(appJSON, `"`+missing[0]+`"`), "the program needs %s; set that in .env", strings.Join(missing, ", "))
+	}
+}
+
+// debianName matches the name of a package, with a version (Debian Policy 5.6.1).
+var debianName = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]+(=[\w.+:~-]+)?$`)
+
+// readAptfile installs the packages of an Aptfile in each stage that begins with an image.
+func (p *Project) readAptfile(d *Description) {
+	var names []string
+	for _, e := range packages.ParseAptfile(p.Text(packages.Aptfile)) {
+		if debianName.MatchString(e.Name) {
+			names = append(names, e.Name)
+		} else {
+			p.Warn(Place{packages.Aptfile, e.Line}, "%s is no Debian package, and is left out; install it in the Dockerfile", e.Name)
+		}
+	}
+	for n, s := range d.Stages {
+		if s.Fallback != nil {
+			d.Stages[n].Steps = slices.Insert(s.Steps, 0, Apt(names...))
+		}
+	}
+}
