@@ -6,6 +6,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect/golang"
 	"github.com/roboconf/workbench/editor/detect/java"
 	"github.com/roboconf/workbench/editor/detect/node"
+	"github.com/roboconf/workbench/editor/detect/python"
 	"github.com/roboconf/workbench/editor/detect/static"
 )
 
@@ -17,7 +18,7 @@ func Languages() []detect.Language {
 
 		// ruby
 
-		// python
+		python.Language,
 
 		golang.Language,
 
@@ -26,6 +27,8 @@ func Languages() []detect.Language {
 		node.Language,
 
 		// weak: php files
+
+		python.Scripts,
 
 		static.Language,
 

@@ -1,0 +1,98 @@
+package python
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// The settings of Django that matter here (its manual, "Settings").
+var (
+	wsgiSetting = regexp.MustCompile(`WSGI_APPLICATION\s*=\s*["']([\w.]+)\.(\w+)["']`)
+	staticRoot  = regexp.MustCompile(`STATIC_ROOT\s*=|django_heroku\.settings`)
+	staticApp   = regexp.MustCompile(`django\.contrib\.staticfiles`)
+	mediaRoot   = regexp.MustCompile(`MEDIA_ROOT\s*=.*BASE_DIR.*["']/?([\w-]+)/?["']\)*\s*\n`)
+	debugOn     = regexp.MustCompile(`(?m)^DEBUG\s*=\s*True`)
+)
+
+// findDjango looks for manage.py, and serves its project.
+func (p *project) findDjango() bool {
+	found := slices.DeleteFunc(p.Glob("manage.py", "*/manage.py"), func(name string) bool {
+		return !strings.Contains(strings.ToLower(p.Text(name)), "django")
+	})
+	if len(found) == 0 {
+		return false
+	}
+	manage := p.choose(found)
+	dir := path.Dir(manage)
+	search := func(pattern *regexp.Regexp) []detect.Match {
+		return slices.DeleteFunc(p.Search(pattern, ".py"), func(m detect.Match) bool {
+			line := p.LineAt(m.At)
+			return dir != "." && !strings.HasPrefix(m.At.File, dir+"/") || strings.HasPrefix(strings.TrimSpace(line), "#")
+		})
+	}
+	p.d.Summary = append(p.d.Summary, "Django")
+	p.d.Release = detect.Line("python %s migrate --noinput", manage)
+	servesStatic := p.uses("whitenoise", "django-heroku")
+	switch wsgi := search(wsgiSetting); {
+	case !servesStatic && len(search(debugOn)) > 0 && !p.uses("gunicorn"):
+		p.d.Start = detect.Line("python %s runserver 0.0.0.0:$PORT --noreload", manage)
+		p.noteDefault(manage, "it runs Django's development server, because nothing else would serve its static files; "+
+			"for gunicorn, add it and whitenoise")
+	case len(wsgi) > 0:
+		p.d.Start = gunicorn(wsgi[0].Groups[1]+":"+wsgi[0].Groups[2], dir)
+	default:
+		if files := p.Glob(path.Join(dir, "*/wsgi.py")); len(files) > 0 {
+			p.d.Start = gunicorn(path.Base(path.Dir(files[0]))+".wsgi", dir)
+		}
+	}
+	if strings.HasPrefix(p.d.Start, "gunicorn") && !servesStatic {
+		p.noteDefault(manage, "gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
+	}
+	if len(search(staticRoot)) > 0 && len(search(staticApp)) > 0 {
+		p.prepare = append(p.prepare, collectStatic(manage, search(demanded)))
+	}
+	if media := search(mediaRoot); len(media) > 0 {
+		p.d.Data = append(p.d.Data, path.Join(dir, media[0].Groups[1])+"/")
+	}
+	if len(search(sqliteEngine)) > 0 {
+		p.d.Data = append(p.d.Data, path.Join(dir, "db.sqlite3"))
+	}
+	return true
+}
+
+var sqliteEngine = regexp.MustCompile(`db\.sqlite3`)
+
+// noteDefault adds a finding about the command, unless the user wrote another one.
+func (p *project) noteDefault(file, text string) {
+	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
+		p.Note(detect.Place{File: file}, "%s", text)
+	}
+}
+
+// demanded matches the reading of a variable without a default: by os, django-environ, environs or python-decouple.
+var demanded = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:\.\w+)?\(|\bconfig\()["']([A-Z]\w*)["'](?:, *cast=\w+)?[\])]`)
+
+// collectStatic returns the line that runs collectstatic in the build, with throwaway values for the variables that the
+// settings demand.
+func collectStatic(manage string, reads []detect.Match) string {
+	var variables []string
+	for _, m := range reads {
+		name, value := m.Groups[1], "1" // it is a text, a number, a boolean and a list
+		optional := strings.Contains(m.Groups[0], "get")
+		switch {
+		case !strings.Contains(m.At.File, "settings") || optional && !strings.Contains(name, "SECRET_KEY"):
+			continue
+		case strings.Contains(name, "DATABASE_URL"):
+			value = "sqlite://:memory:"
+		case strings.HasSuffix(name, "_URL"):
+			value = "redis://unused/"
+		}
+		variables = append(variables, name+"="+value)
+	}
+	slices.Sort(variables)
+	return strings.Join(append(slices.Compact(variables), detect.Line("python %s collectstatic --noinput", manage)), " ")
+}

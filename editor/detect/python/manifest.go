@@ -1,0 +1,226 @@
+package python
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+const (
+	pyproject = "pyproject.toml"
+	pipfile   = "Pipfile"
+)
+
+// library is a dependency.
+type library struct {
+	name   string // normalised
+	extras string
+	// pin is its version if that is fixed, or else the highest one that is allowed; "" if any will do.
+	pin string
+	at  detect.Place
+	// indirect is set if only a lock file has it.
+	indirect bool
+}
+
+var (
+	// requirement matches the beginning of a dependency specifier (PEP 508).
+	requirement = regexp.MustCompile(`^([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?\s*($|[=<>!~;@(]|--)`)
+	pinned      = regexp.MustCompile(`(?:==|~=)\s*(\d[\w.]*)`)
+	separators  = regexp.MustCompile(`[-_.]+`)
+)
+
+// normal returns the normal form of the name of a library (PEP 503).
+func normal(name string) string { return separators.ReplaceAllString(strings.ToLower(name), "-") }
+
+// declare adds the library of a specifier. It returns false if the text is none.
+func (p *project) declare(specifier string, at detect.Place) bool {
+	m := requirement.FindStringSubmatch(strings.TrimSpace(specifier))
+	if m == nil {
+		return false
+	}
+	l := library{name: normal(m[1]), extras: m[2], at: at}
+	versions, _, _ := strings.Cut(specifier, ";")
+	if pin := pinned.FindStringSubmatch(versions); pin != nil {
+		l.pin = pin[1]
+	}
+	p.libraries = append(p.libraries, l)
+	return true
+}
+
+// lock records the version that a lock file has for a library.
+func (p *project) lock(file, name, version string) {
+	if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == normal(name) }); at >= 0 {
+		p.libraries[at].pin = version
+	} else {
+		p.libraries = append(p.libraries, library{name: normal(name), pin: version, at: detect.Place{File: file}, indirect: true})
+	}
+}
+
+// library returns the first of some libraries that the project has; nil for none.
+func (p *project) library(names ...string) *library {
+	for _, name := range names {
+		if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == name }); at >= 0 {
+			return &p.libraries[at]
+		}
+	}
+	return nil
+}
+
+// direct is library without those that only a lock file has, because that lists the tools of developers too.
+func (p *project) direct(names ...string) *library {
+	for _, name := range names {
+		if l := p.library(name); l != nil && !l.indirect {
+			return l
+		}
+	}
+	return nil
+}
+
+func (p *project) uses(names ...string) bool { return p.library(names...) != nil }
+
+// manifest is a pyproject.toml (Python Packaging User Guide, "pyproject.toml specification"; the manuals of uv and Poetry).
+type manifest struct {
+	Project struct {
+		Name         string
+		Python       string `toml:"requires-python"`
+		Dependencies []string
+		Dynamic      []string
+		Scripts      map[string]string
+	}
+	BuildSystem *struct{} `toml:"build-system"`
+	Tool        struct {
+		UV *struct {
+			Package   bool
+			Sources   map[string]any // a table, or a list of tables
+			Workspace *struct{}
+		}
+		Poetry *struct {
+			Name         string
+			PackageMode  *bool          `toml:"package-mode"`
+			Dependencies map[string]any // a text, a table, or a list of tables
+			Scripts      map[string]any // a text or a table
+		}
+	}
+}
+
+func (p *project) readPyproject() (m manifest) {
+	p.TOML(pyproject, &m)
+	return m
+}
+
+// declareAll adds the libraries of a pyproject.toml.
+func (p *project) declareAll(m manifest) {
+	p.WarnUnlessUTF8(pyproject, "an installer")
+	for _, specifier := range m.Project.Dependencies {
+		if at := p.Find(pyproject, specifier); !p.declare(specifier, at) {
+			p.Fail(at, "%q is no dependency; write NAME or NAME==VERSION", specifier)
+		}
+	}
+	if m.Tool.Poetry != nil {
+		p.declareTable(pyproject, m.Tool.Poetry.Dependencies)
+	}
+}
+
+// declareTable adds the libraries of a table of Poetry or Pipenv.
+func (p *project) declareTable(file string, table map[string]any) {
+	for _, name := range slices.Sorted(maps.Keys(table)) {
+		value, _ := json.Marshal(table[name]) // it only has to show the extras and the source
+		if name != "python" && p.declare(name+" ; ", p.Find(file, "\n"+name)) {
+			l := &p.libraries[len(p.libraries)-1]
+			l.extras, l.at.Line = string(value), l.at.Line+min(l.at.Line, 1)
+			if pin := pinned.FindSubmatch(value); pin != nil {
+				l.pin = string(pin[1])
+			}
+		}
+	}
+}
+
+// locked is a library in uv.lock or poetry.lock.
+type locked struct {
+	Name, Version string
+	Source        struct{ Editable, Directory, Path, Type, Git string }
+}
+
+// readLock reads uv.lock or poetry.lock, and returns whether it has a library from a folder of the project.
+func (p *project) readLock(file string) (local bool) {
+	var lock struct{ Package []locked }
+	p.TOML(file, &lock)
+	var missing *library
+	for n, l := range p.libraries {
+		if !slices.ContainsFunc(lock.Package, func(have locked) bool { return normal(have.Name) == l.name }) {
+			missing = cmp.Or(missing, &p.libraries[n])
+		}
+	}
+	if missing != nil && p.Has(file) {
+		p.Warn(missing.at, "%s lacks %s, so the build resolves it again; update that file", file, missing.name)
+		p.installer.stale = true
+	}
+	for _, l := range lock.Package {
+		p.lock(file, l.Name, l.Version)
+		p.installer.git = p.installer.git || l.Source.Git != "" || l.Source.Type == "git"
+		dir := cmp.Or(l.Source.Editable, l.Source.Directory, l.Source.Path)
+		local = local || dir != "" && dir != "." || l.Source.Type == "directory" || l.Source.Type == "file"
+	}
+	return local
+}
+
+// otherSystems are the libraries that pip freeze lists on Windows or macOS, and that Linux cannot install.
+var otherSystems = regexp.MustCompile(`^(pywin32|pypiwin32|pywinpty|windows-curses|twisted-iocpsupport|python-magic-bin|` +
+	`pyobjc(-.*)?|pkg-resources)$`)
+
+// requirements is the result of reading requirements files.
+type requirements struct {
+	files []string
+	// local is set if a line installs a file or folder of the project.
+	local bool
+	// skipped are the lines that cannot be installed.
+	skipped []detect.Place
+}
+
+var (
+	comment  = regexp.MustCompile(`(^|\s)#.*`)
+	included = regexp.MustCompile(`^(-r|--requirement|-c|--constraint)[\s=]*(\S+)`)
+	inFolder = regexp.MustCompile(`^((-e|--editable|-f|--find-links)[\s=]*)?(\.|file:|[\w-]+/)|^[\w.-]+\.(whl|tar\.gz|zip)$|@ *file:`)
+)
+
+// readRequirements reads a file with those that it includes (pip's manual, "Requirements File Format").
+func (p *project) readRequirements(file string, r *requirements) {
+	if slices.Contains(r.files, file) {
+		return
+	}
+	r.files = append(r.files, file)
+	for n, line := range strings.Split(p.Text(file), "\n") {
+		at := detect.Place{File: file, Line: n + 1}
+		line = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(comment.ReplaceAllString(line, "")), `\`))
+		p.installer.git = p.installer.git || strings.Contains(line, "git+")
+		switch m := included.FindStringSubmatch(line); {
+		case m != nil && !strings.Contains(m[2], "://"):
+			other := path.Join(path.Dir(file), m[2])
+			if !p.Has(other) {
+				p.Fail(at, "%s does not exist, or git ignores it", other)
+			}
+			before := len(p.libraries)
+			if p.readRequirements(other, r); strings.Contains(m[1], "-c") {
+				p.libraries = p.libraries[:before]
+			}
+		case strings.Contains(line, "file:///"):
+			p.Fail(at, "this names a file of another computer, as pip freeze does under conda; write NAME==VERSION")
+		case inFolder.MatchString(line):
+			r.local = true
+		case line == "" || line[0] == '-' || line[0] == ';' || strings.Contains(line, "://") && !strings.Contains(line, " @ "):
+		case !p.declare(line, at):
+			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)
+		default:
+			if l := p.libraries[len(p.libraries)-1]; otherSystems.MatchString(l.name) && !strings.Contains(line, ";") {
+				p.Note(at, "%s is skipped, because it cannot be installed on Linux", l.name)
+				r.skipped = append(r.skipped, at)
+			}
+		}
+	}
+}

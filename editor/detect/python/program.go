@@ -1,0 +1,205 @@
+package python
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// findProgram sets the command. It looks for Django, the object of another framework, a script, then a usual file.
+func (p *project) findProgram(m manifest) {
+	if p.findDjango() || p.findApplication() {
+		return
+	}
+	mains := p.mainFiles()
+	if p.uses("streamlit") && len(mains) > 0 {
+		p.d.Summary = append(p.d.Summary, "Streamlit")
+		p.d.Start = detect.Line("streamlit run %s --server.address 0.0.0.0 --server.port $PORT --server.headless true", p.choose(mains))
+		return
+	}
+	p.d.Worker = !p.uses(webLibraries...) && len(p.Search(listens, ".py")) == 0
+	switch scripts := p.scripts(m); {
+	case len(scripts) > 0 && p.installer.own != "":
+		p.d.Start = detect.Line("%s", p.choose(scripts))
+	case len(mains) > 0:
+		p.d.Start = detect.Line("python %s", p.choose(mains))
+	default:
+		if packages := p.Glob("*/__main__.py"); len(packages) > 0 {
+			p.d.Start = detect.Line("python -m %s", path.Dir(p.choose(packages)))
+		}
+	}
+}
+
+var (
+	webLibraries = strings.Fields("flask fastapi django bottle tornado sanic cherrypy pyramid gradio dash nicegui waitress uvicorn web-py")
+	listens      = regexp.MustCompile(`serve_forever|run_app\(|\.listen\(|start_server\(|websockets\.serve|["']PORT["']`)
+)
+
+// choose returns one of several programs. If the user wrote the command, there is nothing to choose.
+func (p *project) choose(names []string) string {
+	if p.Start != "" || len(p.Processes) > 0 && p.App == "" {
+		return names[0]
+	}
+	return p.ChooseApp(detect.Place{File: p.Manifest}, names)
+}
+
+// scripts returns the commands that a package installs.
+func (p *project) scripts(m manifest) []string {
+	names := slices.Collect(maps.Keys(m.Project.Scripts))
+	if m.Tool.Poetry != nil {
+		names = slices.AppendSeq(names, maps.Keys(m.Tool.Poetry.Scripts))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+var (
+	usualNames = strings.Fields("main app application server streamlit_app run wsgi asgi index bot start web api")
+	mainGuard  = regexp.MustCompile(`__name__\s*==\s*["']__main__`)
+)
+
+// mainFiles returns the files that may be the program: the first with a usual name, or else those at the root.
+func (p *project) mainFiles() (files []string) {
+	for _, dir := range []string{"", "src/", "app/"} {
+		for _, name := range usualNames {
+			if p.Has(dir + name + ".py") {
+				return []string{dir + name + ".py"}
+			}
+		}
+	}
+	all := slices.DeleteFunc(p.Glob("*.py"), func(name string) bool {
+		return slices.Contains([]string{"setup.py", "conftest.py", "noxfile.py", "__init__.py"}, name) || strings.HasPrefix(name, "test")
+	})
+	for _, name := range all {
+		if len(all) == 1 || mainGuard.MatchString(p.Text(name)) {
+			files = append(files, name)
+		}
+	}
+	return files
+}
+
+// frameworks are the classes of applications, with the library that has them, and whether they speak ASGI.
+var frameworks = map[string]struct {
+	name string
+	asgi bool
+}{
+	"Flask": {"Flask", false}, "Bottle": {"Bottle", false}, "FastAPI": {"FastAPI", true}, "Starlette": {"Starlette", true},
+	"Litestar": {"Litestar", true}, "Quart": {"Quart", true}, "FastHTML": {"FastHTML", true}, "fast_app": {"FastHTML", true},
+}
+
+var (
+	// creation matches the statement that creates an application. The first group is its indentation.
+	creation = regexp.MustCompile(`(?m)^([ \t]*)(\w+)(?:, *\w+)*(?: *: *[\w.]+)? *= *(?:\w+\.)?(` +
+		strings.Join(slices.Sorted(maps.Keys(frameworks)), "|") + `)\(`)
+	// fromFactory matches an application that a module gets from a function or from another module.
+	fromFactory = regexp.MustCompile(`(?m)^(app|application)(?: *: *[\w.]+)? *= *[\w.]*(?:create|make|get|init|build)_\w*app\w*\(|` +
+		`^from +[\w.]+ +import +(?:\w+ *, *)*(?:\w+ as )?(app|application)\b *(?:,|$)`)
+	// factory matches a function that creates an application without arguments (Flask's manual, "Application Discovery").
+	factory    = regexp.MustCompile(`(?m)^def ((?:create|make|get)_app\w*)\((?:\s*\w+[^=,()]*=[^,()]*,?)*\s*\)`)
+	runsItself = regexp.MustCompile(`\.run\(|\bserve\(`)
+	// setsUp matches what a program often does only when it is run as a script.
+	setsUp = regexp.MustCompile(`create_all\(|\b(?:init|setup|create|seed|migrate)\w*\(|socketio\.run\(`)
+)
+
+// findApplication looks for the object of a framework, and serves it.
+func (p *project) findApplication() bool {
+	created := p.Search(creation, ".py")
+	if len(created) == 0 {
+		return false
+	}
+	framework := frameworks[created[0].Groups[3]]
+	p.d.Summary = append(p.d.Summary, framework.name)
+	targets := p.targets(created)
+	if len(targets) == 0 {
+		return false
+	}
+	file, object, _ := strings.Cut(p.choose(targets), ":")
+	dir, module := p.moduleOf(file)
+	script := p.Text(file)
+	if at := mainGuard.FindStringIndex(script); at != nil && setsUp.MatchString(script[at[1]:]) && runsItself.MatchString(script[at[1]:]) ||
+		unguardedRun.MatchString(script) {
+		if p.d.Start = detect.Line("python %s", file); p.Start == "" && len(p.Processes) == 0 {
+			p.Note(detect.Place{File: file}, "it runs as a script, with the server that it starts itself, because an import would "+
+				"skip its setup; to choose another: roboconf init --start COMMAND")
+		}
+	} else if name, isFactory := strings.CutSuffix(object, "()"); framework.asgi {
+		p.d.Start = detect.Line("uvicorn %s --host 0.0.0.0 --port $PORT", module+":"+name) + option("--app-dir", dir)
+		if isFactory {
+			p.d.Start += " --factory"
+		}
+	} else {
+		p.d.Start = gunicorn(module+":"+object, dir)
+	}
+	switch {
+	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
+		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", file+":"+object)
+	case p.uses("alembic") && p.Has("alembic.ini"):
+		p.d.Release = "alembic upgrade head"
+	}
+	return true
+}
+
+var unguardedRun = regexp.MustCompile(`(?m)^(app|application)\.run\(`)
+
+// gunicorn returns the line that serves a WSGI application. With PORT, gunicorn binds to 0.0.0.0 (its setting "bind").
+// It has threads, because one idle connection of a browser would block its only worker.
+func gunicorn(target, dir string) string {
+	return detect.Line("gunicorn %s --threads 4", target) + option("--pythonpath", dir)
+}
+
+func option(flag, value string) string {
+	if value == "." {
+		return ""
+	}
+	return detect.Line(" "+flag+" %s", value)
+}
+
+// targets returns the applications as FILE:OBJECT. A file that gets one from elsewhere wins, because it is the one that
+// adds the routes.
+func (p *project) targets(created []detect.Match) (targets []string) {
+	rank := func(target string) int {
+		file, _, _ := strings.Cut(target, ":")
+		at := slices.Index(usualNames, strings.TrimSuffix(path.Base(file), ".py"))
+		return strings.Count(file, "/")*100 + (at+50)%50
+	}
+	for _, m := range p.Search(fromFactory, ".py") {
+		name := strings.TrimSuffix(path.Base(m.At.File), ".py")
+		entry := slices.Contains(usualNames, name) || m.Groups[1] != "" || mainGuard.MatchString(p.Text(m.At.File)) && !strings.Contains(m.At.File, "/")
+		if entry && (m.Groups[1] != "" || runsItself.MatchString(p.Text(m.At.File)) || strings.HasSuffix(name, "sgi")) {
+			targets = append(targets, m.At.File+":"+m.Groups[1]+m.Groups[2])
+		}
+	}
+	if len(targets) > 0 {
+		return []string{slices.MinFunc(targets, func(a, b string) int { return rank(a) - rank(b) })}
+	}
+	for _, m := range created {
+		if f := factory.FindStringSubmatch(p.Text(m.At.File)); m.Groups[1] != "" && f != nil {
+			targets = append(targets, m.At.File+":"+f[1]+"()")
+		} else if m.Groups[1] == "" {
+			targets = append(targets, m.At.File+":"+m.Groups[2])
+		}
+	}
+	slices.SortStableFunc(targets, func(a, b string) int { return rank(a) - rank(b) })
+	return slices.Compact(targets)
+}
+
+// moduleOf returns the name under which a file is imported, and the folder in which that name begins.
+func (p *project) moduleOf(file string) (dir, module string) {
+	dir = path.Dir(file)
+	own := regexp.MustCompile(`(?m)^(?:from|import) +(?:\.|` + regexp.QuoteMeta(path.Base(dir)) + `\b)`)
+	if dir != "." && own.MatchString(p.Text(file)) && !p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
+		dir = path.Dir(dir) // a package without __init__.py
+	}
+	for dir != "." && p.Has(dir+"/__init__.py") {
+		dir = path.Dir(dir)
+	}
+	if top, _, _ := strings.Cut(dir, "/"); dir != "." && strings.Contains(p.Text(file), "from "+top+".") {
+		dir = "."
+	}
+	module = strings.TrimSuffix(strings.TrimSuffix(strings.TrimPrefix(file, dir+"/"), ".py"), "/__init__")
+	return dir, strings.ReplaceAll(module, "/", ".")
+}

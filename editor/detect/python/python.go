@@ -1,0 +1,101 @@
+// Package python describes projects in Python: with requirements.txt, pyproject.toml, uv, Poetry or Pipenv, or without
+// any of them.
+package python
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+var programs = strings.Fields("python python3 gunicorn uvicorn hypercorn daphne granian waitress-serve flask fastapi celery " +
+	"streamlit uv poetry pipenv")
+
+// Language is Python for projects with a manifest.
+var Language = detect.Language{
+	Name: "Python", Programs: programs, Describe: describe,
+	Manifests: []string{"requirements.txt", pyproject, pipfile, "requirements/*.txt", "requirements*.txt", "setup.py"},
+}
+
+// Scripts is Python for projects that only have source files.
+var Scripts = detect.Language{Name: "Python", Programs: programs, Describe: describe, Manifests: []string{"*.py"}, Weak: true}
+
+const (
+	venv        = detect.AppDir + "/.venv"
+	defaultPort = 8000
+)
+
+// project is a project with what is known of it so far.
+type project struct {
+	*detect.Project
+	d       *detect.Description
+	version version
+	// libraries are those that it declares, and then those of its lock file.
+	libraries []library
+	installer installer
+	// added are the libraries that it needs and does not declare.
+	added []string
+	// prepare runs when the source is there.
+	prepare []string
+}
+
+func describe(files *detect.Project) *detect.Description {
+	p := &project{Project: files, d: &detect.Description{Port: defaultPort}}
+	m := p.readPyproject()
+	p.chooseInstaller(m)
+	p.chooseVersion(m)
+	p.d.Summary = []string{"Python " + p.version.String()}
+	if p.installer.name != "" {
+		p.d.Summary = append(p.d.Summary, p.installer.name)
+	}
+	p.findProgram(m)
+	p.addMissing()
+	p.proposeServices()
+	p.d.Installs = len(p.libraries)+len(p.added) > 0 || p.installer.own != "" || p.installer.needsSource
+	p.d.Stages = p.stages()
+	return p.d
+}
+
+// stages returns one stage, or two if a library is compiled, so that the image has no compiler.
+func (p *project) stages() []detect.Stage {
+	base := detect.Stage{
+		From: "python:" + p.version.String() + "-slim", Fallback: []string{"python3", "python3-venv", "python3-pip", "python-is-python3"},
+	}
+	build, run := p.systemPackages()
+	user := detect.Steps(detect.AsAppUser(), detect.Path(venv+"/bin", "/home/"+detect.AppUser+"/.local/bin"),
+		detect.Env("PYTHONUNBUFFERED", "1", "VIRTUAL_ENV", venv), detect.If(p.installer.name == "uv", detect.Env("UV_NO_SYNC", "1")))
+	install, source := p.installSteps()
+	if len(build) == 0 {
+		base.Steps = []detect.Step{detect.Apt(run...), user, install, source}
+		return []detect.Stage{base}
+	}
+	builder := base
+	builder.Name, builder.Fallback = "build", append(slices.Clone(base.Fallback), "python3-dev")
+	builder.Steps = []detect.Step{detect.Apt(build...), user, install}
+	base.Steps = []detect.Step{detect.Apt(run...), user, detect.CopyFrom("build", "/home/"+detect.AppUser, "/home/"+detect.AppUser)}
+	if p.installer.needsSource {
+		builder.Steps = append(builder.Steps, source)
+		base.Steps = append(base.Steps, detect.CopyFrom("build", detect.AppDir, "./"))
+	} else {
+		base.Steps = append(base.Steps, detect.CopyFrom("build", venv, venv), source)
+	}
+	return []detect.Stage{builder, base}
+}
+
+// installSteps returns the steps that install the libraries, and those that add the source.
+func (p *project) installSteps() (install, source detect.Step) {
+	i := p.installer
+	lines := slices.Clone(i.lines)
+	if len(p.added) > 0 {
+		if len(lines) == 0 {
+			lines = []string{createVenv}
+		}
+		lines = append(lines, i.add+detect.Line(strings.Repeat(" %s", len(p.added)), p.added...))
+	}
+	if i.needsSource {
+		return detect.Steps(detect.Run(i.tool), detect.Copy(".", "."), detect.Run(lines...)), detect.Run(append([]string{i.own}, p.prepare...)...)
+	}
+	install = detect.Steps(detect.Run(i.tool), detect.CopyInPlace(i.files...))
+	return detect.Steps(install, detect.Run(lines...)), detect.Steps(detect.Copy(".", "."), detect.Run(append([]string{i.own}, p.prepare...)...))
+}

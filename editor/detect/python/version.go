@@ -1,0 +1,174 @@
+package python
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// version is a line of releases, such as 3.13. The tag of the image gives its newest patch.
+type version struct{ major, minor int }
+
+func (v version) String() string { return fmt.Sprintf("%d.%d", v.major, v.minor) }
+
+// Minor versions of Python 3. The usual one has wheels for nearly all libraries. Up to latestAccepted, a version may
+// have been released after this program.
+const oldest, usual, newest, latestAccepted = 6, 13, 14, 17
+
+var (
+	fullVersion = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
+	// declaredVersion matches the forms of .python-version and runtime.txt.
+	declaredVersion = regexp.MustCompile(`^(?i:c?python[-@]?)?(\d+)(?:\.(\d+)(?:\.\d+)?(?:[-+abrt/].*)?)?$`)
+)
+
+// chooseVersion takes the version of a version file, or else the best one that the manifest allows.
+func (p *project) chooseVersion(m manifest) {
+	text, at := p.Declared([]string{".python-version", "runtime.txt"}, "python")
+	if text == "" && p.installer.name == "Pipenv" {
+		var f pipenvFile
+		p.TOML(pipfile, &f)
+		text = cmp.Or(f.Requires.Full, f.Requires.Version)
+		at = p.Find(pipfile, "python_")
+	}
+	switch parts := declaredVersion.FindStringSubmatch(text); {
+	case text == "latest":
+		p.version = version{3, newest}
+		return
+	case parts != nil && (parts[1] != "3" || parts[2] != ""):
+		p.version.major, _ = strconv.Atoi(parts[1])
+		p.version.minor, _ = strconv.Atoi(parts[2])
+		if v := p.version; v.major == 2 || v.major == 3 && v.minor < oldest {
+			p.Fail(at, "Python %s is too old to be built; name 3.%d or later", v, oldest)
+		} else if v.major != 3 || v.minor > latestAccepted {
+			p.Fail(at, "Python %s does not exist; name a version from 3.%d to 3.%d", v, oldest, newest)
+		} else if !allows(m.Project.Python, v.minor) {
+			p.Warn(at, "Python %s is not %s, as %s demands; change one of them", v, m.Project.Python, pyproject)
+		}
+		return
+	case parts == nil && text != "":
+		p.Note(at, "%q is no version of Python, and is ignored; write one such as 3.%d", text, usual)
+	}
+	p.chooseInRange(m)
+}
+
+func (p *project) chooseInRange(m manifest) {
+	allowed := m.Project.Python
+	if m.Tool.Poetry != nil && allowed == "" {
+		allowed, _ = m.Tool.Poetry.Dependencies["python"].(string)
+	}
+	preferred, old := p.versionOfPins()
+	// Older versions come before newer ones, because they have more wheels.
+	var candidates []int
+	for minor := preferred; minor >= oldest; minor-- {
+		candidates = append(candidates, minor)
+	}
+	for minor := preferred + 1; minor <= latestAccepted; minor++ {
+		candidates = append(candidates, minor)
+	}
+	at := slices.IndexFunc(candidates, func(minor int) bool { return allows(allowed, minor) })
+	if at < 0 {
+		p.Fail(p.Find(pyproject, allowed), "no version of Python is %s; allow one from 3.%d to 3.%d", allowed, oldest, newest)
+		return
+	}
+	if p.version = (version{3, candidates[at]}); old != nil && p.version.minor < usual {
+		p.Note(old.at, "no version of Python is declared, and %s %s is of the age of %s; to choose, write it into .python-version",
+			old.name, old.pin, p.version)
+	}
+}
+
+var clause = regexp.MustCompile(`(===|==|~=|!=|<=|>=|<|>|\^|~|=)?\s*(\d+)(?:\.(\d+|\*))?(?:\.(\d+|\*))?`)
+
+// allows reports whether a range of PEP 440 or of Poetry has a release of a minor version of Python 3.
+func allows(allowed string, minor int) bool {
+	const patches = 40
+	for alternative := range strings.SplitSeq(allowed, "||") {
+		clauses := clause.FindAllStringSubmatch(alternative, -1)
+		for patch := range patches {
+			if !slices.ContainsFunc(clauses, func(c []string) bool { return !holds(c[1], c[2:], []int{3, minor, patch}) }) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// holds reports whether a release satisfies one clause.
+func holds(operator string, parts []string, release []int) bool {
+	var bound []int
+	for _, part := range parts {
+		if n, err := strconv.Atoi(part); err == nil {
+			bound = append(bound, n)
+		}
+	}
+	order := slices.Compare(release, append(slices.Clone(bound), 0, 0, 0)[:3])
+	same := func(n int) bool { return slices.Equal(release[:n], bound[:n]) }
+	switch operator {
+	case ">=":
+		return order >= 0
+	case ">":
+		return order > 0
+	case "<=":
+		return order <= 0
+	case "<":
+		return order < 0
+	case "!=":
+		return !same(len(bound))
+	case "~=":
+		return order >= 0 && same(max(len(bound)-1, 0))
+	case "^":
+		return order >= 0 && same(min(len(bound), 1))
+	case "~":
+		return order >= 0 && same(min(len(bound), 2))
+	}
+	return same(len(bound))
+}
+
+// firstReleases has, for libraries that depend on the version of Python, their first release that installs from a wheel
+// and runs on 3.9, 3.10 and so on up to the usual version (their files and changelogs on PyPI).
+var firstReleases = map[string]string{
+	"django": "2.2 2.2 2.2 3.2 4.1", "flask": "0 1.0 1.0 2.0 2.0", "werkzeug": "0.15.5 0.16 0.16 2.0 2.0",
+	"jinja2": "0 2.11 2.11 2.11 2.11", "markupsafe": "1.1.1 1.1.1 1.1.1 2.0 2.0", "six": "0 0 0 1.16 1.16",
+	"urllib3": "0 1.23 1.23 1.26.5 1.26.5", "sqlalchemy": "0 0 1.3 1.4 2.0.31", "pyyaml": "5.4 6.0 6.0 6.0.1 6.0.2",
+	"psycopg2": "2.8.4 2.8.4 2.9.5 2.9.9 2.9.10", "psycopg2-binary": "2.8.6 2.9.1 2.9.5 2.9.9 2.9.10",
+	"psycopg-binary": "0 0 3.1.4 3.1.12 3.2.3", "asyncpg": "0.21 0.24 0.27 0.29 0.30", "greenlet": "0.4.17 1.1 1.1.3 3.0 3.1",
+	"gevent": "20.9 21.8 22.10 23.9 24.10", "numpy": "1.19.3 1.21.2 1.23.2 1.26 2.1", "pandas": "1.1.3 1.3.4 1.5 2.1.1 2.2.3",
+	"scipy": "1.5.4 1.7.2 1.9.2 1.11.2 1.14.1", "scikit-learn": "0.24 1.0.2 1.1.3 1.3.1 1.5.2",
+	"matplotlib": "3.3.3 3.5 3.6 3.7.3 3.9.2", "pillow": "8.0 8.3.2 9.2 10.0 10.4", "lxml": "4.6 4.6.4 4.9.2 4.9.3 5.3",
+	"pydantic": "0 1.8 1.10 1.10.15 1.10.17", "pydantic-core": "0 0 0 2.10 2.20", "cffi": "1.14.3 1.15 1.15.1 1.16 1.17",
+	"aiohttp": "3.7 3.8 3.8.3 3.9 3.10.5", "uvloop": "0.15 0.16 0.17 0.18 0.21", "httptools": "0.1.2 0.3 0.5 0.6.1 0.6.2",
+	"grpcio": "1.33 1.41 1.49.1 1.59 1.66.2", "backports-zoneinfo": "9 9 9 9 9",
+}
+
+// versionOfPins returns the newest minor version on which the pinned libraries work, and the one that limits it.
+func (p *project) versionOfPins() (minor int, old *library) {
+	const first = 9
+	minor = usual
+	for n, l := range p.libraries {
+		releases := strings.Fields(firstReleases[l.name])
+		if l.name == "pydantic" && !before(l.pin, "2") {
+			releases = strings.Fields("2 2 2 2.4 2.8") // it pins pydantic-core
+		}
+		at := slices.IndexFunc(releases, func(release string) bool { return before(l.pin, release) })
+		if at >= 0 && first+at-1 < minor && !strings.Contains(p.LineAt(l.at), "python_version") {
+			minor, old = first+at-1, &p.libraries[n]
+		}
+	}
+	return minor, old
+}
+
+var number = regexp.MustCompile(`\d+`)
+
+// before reports whether a pin is older than a release. A library without a pin is not.
+func before(pin, release string) bool {
+	numbers := func(text string) (list []int) {
+		for _, digits := range number.FindAllString(text, 3) {
+			n, _ := strconv.Atoi(digits) // the largest number for too many digits
+			list = append(list, n)
+		}
+		return append(list, 0, 0, 0)[:3]
+	}
+	return pin != "" && slices.Compare(numbers(pin), numbers(release)) < 0
+}
