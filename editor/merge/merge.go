@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/model/properties"
 )
 
@@ -34,7 +35,7 @@ func keysOfBoth[V any](a, b map[string]V) []string {
 }
 
 // mergeFile applies the difference between before and now to the user's own text: by key for properties, by definition
-// for graphs and instances, and as a whole otherwise. Where both changed, the user's text stays.
+// for graphs and instances, and by line otherwise. Where both changed, the user's text stays.
 func mergeFile(name, before, own, now string) (merged string, conflicts []string) {
 	split := splitters[path.Ext(name)]
 	switch {
@@ -45,7 +46,11 @@ func mergeFile(name, before, own, now string) (merged string, conflicts []string
 	case own == "":
 		return own, []string{"it stays removed; the project has changed it"}
 	case split == nil:
-		return own, []string{"your version stays; the project has changed it too"}
+		if byLine := text.Merge(before, own, now); byLine.Conflicts == 0 {
+			return byLine.Text, nil
+		}
+		return own, []string{"your version stays; the project has changed it too, and now gives:\n" +
+			strings.TrimSuffix(text.Unified(before, now), "\n")}
 	}
 	if !strings.HasSuffix(own, "\n") {
 		own += "\n"

@@ -92,3 +92,12 @@ func twoImages(s *subject) (found []diag.Problem) {
 	}
 	return found
 }
+
+// onlyGroupsImages reports whether a component is extended by images alone. These take nothing from its recipe.
+func (r *recipes) onlyGroupsImages(c *model.Component) bool {
+	if len(r.result.Images) == 0 {
+		return false
+	}
+	subs := r.graph.Subs(c)
+	return len(subs) > 0 && !slices.ContainsFunc(subs, func(sub *model.Component) bool { return r.result.Images[sub.Name] == nil })
+}

@@ -53,7 +53,7 @@ func (r *recipes) component(c *model.Component, installer string) []diag.Problem
 	if ok {
 		return r.check(c, installer, dir)
 	}
-	if r.adrift(c) || r.renamed() {
+	if r.adrift(c) || r.renamed() || r.onlyGroupsImages(c) {
 		r.again = true
 		return nil
 	}
