@@ -11,15 +11,18 @@ import (
 	"github.com/roboconf/workbench/tui/sanitize"
 )
 
-// Projects creates the model of a project from its Compose file or Dockerfile, as roboconf init does.
+// Projects creates the model of a project from its files, as roboconf init does.
 type Projects struct {
 	// Offered is the folder of a project without a model, for which one is offered at the start; "" for none.
 	Offered string
-	// LacksModel reports whether a folder has such a file, and no model.
+	// LacksModel reports whether a folder has a project, and no model.
 	LacksModel func(dir string) bool
 	// Plan returns what would be written for a project, or for the one that has this folder as its model.
-	Plan func(ctx context.Context, dir string) (InitPlan, error)
+	Plan func(ctx context.Context, dir string, chosen InitChoices) (InitPlan, error)
 }
+
+// InitChoices are the answers for what the files of a project do not say.
+type InitChoices struct{ App, Start string }
 
 // InitPlan is what roboconf init would write.
 type InitPlan struct {
@@ -29,11 +32,15 @@ type InitPlan struct {
 	// Report has the services, the findings and the difference.
 	Report []string
 	Apply  func() error
+	// Apps are the programs among which one was chosen.
+	Apps []string
+	// LacksStart comes with an error that InitChoices.Start mends.
+	LacksStart bool
 }
 
 // initActions returns the action that creates or updates the model of a project.
 func (ap *applications) initActions() []pane.Action {
-	const title = "Init: create or update the model from a Compose file or Dockerfile"
+	const title = "Init: create or update the model of a project"
 	off := pane.First(ap.initOff(), ap.dirtyOff(), ap.runs.jobs.busy())
 	return []pane.Action{act("app.init", "", title, off, ap.askInit)}
 }
@@ -53,16 +60,19 @@ func (ap *applications) askInit() {
 		return
 	}
 	ap.do(pane.Ask{
-		Title: "Init a project", Hint: "the folder with its Compose file or Dockerfile", Text: ".",
+		Title: "Init a project", Hint: "the folder of the project", Text: ".",
 		Then: func(dir string) []pane.Intent { ap.offerInit(ap.expand(dir)); return nil },
 	})
 }
 
 // offerInit converts a project outside of the loop, shows the result, and asks before it writes.
-func (ap *applications) offerInit(dir string) {
+func (ap *applications) offerInit(dir string) { ap.planInit(dir, InitChoices{}) }
+
+func (ap *applications) planInit(dir string, chosen InitChoices) {
 	plan := ap.cfg.Projects.Plan
+	again := func(chosen InitChoices) []pane.Intent { ap.planInit(dir, chosen); return nil }
 	ap.later(func() tea.Msg {
-		p, err := plan(context.Background(), dir)
+		p, err := plan(context.Background(), dir, chosen)
 		lines := make([]string, len(p.Report))
 		for i, line := range p.Report {
 			lines[i] = sanitize.Plain(line)
@@ -74,13 +84,26 @@ func (ap *applications) offerInit(dir string) {
 			title = "The model needs no change. Go on?"
 		}
 		return outcome(func() {
-			if err != nil {
+			switch {
+			case p.LacksStart:
+				ap.do(pane.Ask{
+					Title: "How does the program start?", Hint: "the command that serves HTTP on $PORT",
+					Then: func(line string) []pane.Intent { return again(InitChoices{App: chosen.App, Start: line}) },
+				})
+			case err != nil:
 				ap.opened(nil, errors.New(sanitize.Plain(err.Error())))
-				return
+			case p.New && chosen.App == "" && len(p.Apps) > 1:
+				pick := pane.Pick{Title: "Which program should run?"}
+				for _, app := range p.Apps {
+					choose := func() []pane.Intent { return again(InitChoices{App: app, Start: chosen.Start}) }
+					pick.Options = append(pick.Options, pane.Option{Title: sanitize.Plain(app), Do: choose})
+				}
+				ap.do(pick)
+			default:
+				ap.do(pane.Confirm{
+					Title: title, Lines: lines, Yes: true, Then: func() []pane.Intent { ap.applyInit(p); return nil },
+				})
 			}
-			ap.do(pane.Confirm{
-				Title: title, Lines: lines, Yes: true, Then: func() []pane.Intent { ap.applyInit(p); return nil },
-			})
 		})
 	})
 }

@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/charmbracelet/x/term"
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
@@ -20,37 +22,42 @@ import (
 )
 
 type initOptions struct {
-	from   []string
-	port   uint16
+	scaffold.InitOptions
 	dryRun bool
 }
 
-const initLong = `Reads the Compose file of a project, or else its Dockerfile, and writes the model into roboconf/.
-No other file changes. With a Dockerfile, the lines of a Procfile name the processes. What cannot be honoured is listed
-with its line. Values of .env and of the shell are not copied: they are read when a plan is made.
+const initLong = `Reads the Compose file of a project, or else its Dockerfile, and writes the model into roboconf/. Without
+either, it recognises Python, Node, Go, Java, Ruby, PHP or static pages, and writes a Dockerfile there too. No other file
+changes. The lines of a Procfile name the processes, and the drivers among the dependencies propose databases, caches and
+queues. What was assumed or cannot be honoured is listed with its line. Values of .env and of the shell are not copied:
+they are read when a plan is made.
 
-Run it again after these files changed. It shows the difference, keeps your edits of the model, and remembers --from
-and --port.`
+Run it again after these files changed. It shows the difference, keeps your edits of the model, and remembers its flags.`
 
 func initCommand(s streams) *cobra.Command {
 	var o initOptions
 	cmd := &cobra.Command{
-		Use:   "init [--from FILE]... [--port PORT] [--dry-run] [DIR]",
-		Short: "Create the model of a project from its Compose file or Dockerfile",
+		Use:   "init [--from FILE]... [--needs SERVICE,...] [--start COMMAND] [DIR]",
+		Short: "Create the model of a project from its files",
 		Long:  initLong,
-		Example: "  roboconf init\n  roboconf init --from compose.yaml --from compose.dev.yaml\n" +
-			"  roboconf init --from Dockerfile --port 3000",
+		Example: "  roboconf init\n  roboconf init --needs postgresql,redis --start 'gunicorn shop.wsgi'\n" +
+			"  roboconf init --from compose.yaml --from compose.dev.yaml\n  roboconf init --from Dockerfile --port 3000",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if cmd.Flags().Changed("port") && o.port == 0 {
+			if cmd.Flags().Changed("port") && o.Port == 0 {
 				return errors.New("--port 0: use a port from 1 to 65535")
 			}
 			return o.run(cmd.Context(), s, projectFolder(args))
 		},
 	}
-	cmd.Flags().StringArrayVar(&o.from, "from", nil, "the Dockerfile, or Compose files, which are merged in order")
-	cmd.Flags().Uint16Var(&o.port, "port", 0, "with a Dockerfile: the port on which the program listens")
-	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")
+	f := cmd.Flags()
+	f.StringArrayVar(&o.From, "from", nil, "the Dockerfile, a manifest such as package.json, or Compose files, which are merged in order")
+	f.StringSliceVar(&o.Needs, "needs", nil, "services in place of those proposed: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
+	f.StringVar(&o.Start, "start", "", "without a Dockerfile: the command that serves HTTP on $PORT")
+	f.StringVar(&o.App, "app", "", "without a Dockerfile: the one to run of several programs")
+	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")
+	completeWords(cmd, "needs", "postgresql", "mariadb", "mongodb", "redis", "memcached", "rabbitmq", "none")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")
 	return cmd
 }
 
@@ -59,7 +66,7 @@ func projectFolder(args []string) string {
 	dir := "."
 	if len(args) > 0 {
 		dir = args[0]
-	} else if compose.Find(dir) == "" {
+	} else if scaffold.Find(dir) == "" {
 		dir = currentFolder()
 	}
 	if root := workspace.RootOf(dir); root != "" {
@@ -85,16 +92,12 @@ func (o initOptions) run(ctx context.Context, s streams, root string) error {
 
 // write creates or updates the model of a project, and prints what it did.
 func (o initOptions) write(ctx context.Context, s streams, root string) error {
-	var p *scaffold.Plan
-	failed, err := interruptible(ctx, func() (err error) {
-		p, err = scaffold.PlanInit(ctx, root, scaffold.InitOptions{From: o.from, Port: o.port, LookupEnv: os.LookupEnv})
-		return err
-	})
-	if err = errors.Join(err, failed); err != nil {
+	p, err := o.plan(ctx, s, root)
+	if err != nil {
 		return err
 	}
 	if !o.dryRun {
-		if err := p.Apply(); err != nil {
+		if err := p.Apply(ctx); err != nil {
 			return translate(s, p.Model, err)
 		}
 	}
@@ -102,12 +105,64 @@ func (o initOptions) write(ctx context.Context, s streams, root string) error {
 	return err
 }
 
+// plan returns what would be written. In a terminal, it asks for what the files do not say.
+func (o initOptions) plan(ctx context.Context, s streams, root string) (p *scaffold.Plan, err error) {
+	o.LookupEnv = os.LookupEnv
+	failed, err := interruptible(ctx, func() (err error) {
+		p, err = scaffold.PlanInit(ctx, root, o.InitOptions)
+		return err
+	})
+	if err != nil || !canAsk(s) {
+		return p, errors.Join(err, failed)
+	}
+	unknown, lacksStart := errors.AsType[*detect.NoStartError](failed)
+	switch {
+	case lacksStart:
+		fmt.Fprintf(s.cleaned().err, "%v.\nCommand that serves HTTP on $PORT: ", unknown)
+		answer, err := readLine(ctx, s.in, nil)
+		if o.Start = strings.TrimSpace(answer); err != nil || o.Start == "" {
+			return nil, cmp.Or(err, failed)
+		}
+	case failed == nil && p.New && o.App == "" && len(p.App.Apps) > 1:
+		if o.App, err = askApp(ctx, s, p.App.Apps); err != nil {
+			return nil, err
+		}
+	default:
+		return p, failed
+	}
+	return o.plan(ctx, s, root)
+}
+
+// askApp asks for one of several programs, by its number or its name.
+func askApp(ctx context.Context, s streams, apps []string) (string, error) {
+	for n, app := range apps {
+		fmt.Fprintf(s.cleaned().err, "  %d  %s\n", n+1, app)
+	}
+	for {
+		fmt.Fprint(s.err, "Which of these programs should run? [1] ")
+		answer, err := readLine(ctx, s.in, nil)
+		answer = cmp.Or(strings.TrimSpace(answer), "1")
+		if n, _ := strconv.Atoi(answer); n >= 1 && n <= len(apps) {
+			answer = apps[n-1]
+		}
+		if err != nil || slices.Contains(apps, answer) {
+			return answer, err
+		}
+	}
+}
+
+// canAsk reports whether a user can answer. /dev/null would agree to everything.
+func canAsk(s streams) bool {
+	in, is := s.in.(*os.File)
+	return is && term.IsTerminal(in.Fd())
+}
+
 // lacksModel returns the file from which a project can get a model; "" if it has a model, or no such file.
 func lacksModel(dir string) string {
 	if hasModel(dir) {
 		return ""
 	}
-	return compose.Find(dir)
+	return scaffold.Find(dir)
 }
 
 func hasModel(dir string) bool {
@@ -115,14 +170,14 @@ func hasModel(dir string) bool {
 	return described(workspace.ModelOf(dir)) || described(filepath.Join(dir, "src/main/model")) || hasGraphFile(dir)
 }
 
-// projectsBelow returns the names of the folders with a Compose file or a Dockerfile, in a folder that has no model.
+// projectsBelow returns the names of the folders with a project, in a folder that has no model.
 func projectsBelow(dir string) (names []string) {
 	if hasModel(dir) {
 		return nil
 	}
 	entries, _ := os.ReadDir(dir) // the command reports a folder that cannot be read
 	for _, e := range entries {
-		if e.IsDir() && compose.Find(filepath.Join(dir, e.Name())) != "" {
+		if e.IsDir() && scaffold.Find(filepath.Join(dir, e.Name())) != "" {
 			names = append(names, shellword.File(e.Name()))
 		}
 	}
@@ -149,7 +204,7 @@ func offerInit(ctx context.Context, s streams, dir string) (string, error) {
 
 // askInit runs init for a project if there is a terminal, and its user agrees.
 func askInit(ctx context.Context, s streams, root, question string) (done bool, err error) {
-	if in, is := s.in.(*os.File); !is || !term.IsTerminal(in.Fd()) { // /dev/null would agree
+	if !canAsk(s) {
 		return false, nil
 	}
 	fmt.Fprintf(s.err, "%s, as roboconf init does? [Y/n] ", question)
@@ -193,18 +248,19 @@ func offerUpdate(ctx context.Context, s streams, model string) (outdated string,
 
 // projects returns init for the workbench. offered is a project without a model that the user opened; "" for none.
 func projects(s streams, offered string) *tui.Projects {
-	plan := func(ctx context.Context, dir string) (tui.InitPlan, error) {
+	plan := func(ctx context.Context, dir string, chosen tui.InitChoices) (tui.InitPlan, error) {
 		root, err := filepath.Abs(projectFolder([]string{dir}))
 		if err != nil {
 			return tui.InitPlan{}, err
 		}
-		p, err := scaffold.PlanInit(ctx, root, scaffold.InitOptions{LookupEnv: os.LookupEnv})
+		p, err := scaffold.PlanInit(ctx, root, scaffold.InitOptions{App: chosen.App, Start: chosen.Start, LookupEnv: os.LookupEnv})
 		if err != nil {
-			return tui.InitPlan{}, err
+			_, unknown := errors.AsType[*detect.NoStartError](err)
+			return tui.InitPlan{LacksStart: unknown}, err
 		}
 		return tui.InitPlan{
-			Root: root, New: p.New, Changed: len(p.Changes) > 0, Report: p.Report(),
-			Apply: func() error { return translate(s, p.Model, p.Apply()) },
+			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: p.Report(),
+			Apply: func() error { return translate(s, p.Model, p.Apply(ctx)) },
 		}, nil
 	}
 	lacks := func(dir string) bool { return lacksModel(dir) != "" }

@@ -32,7 +32,7 @@ func newCommand(s streams) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.meansInit(cmd, args[0]) {
-				return initOptions{from: o.compose}.run(cmd.Context(), s, args[0])
+				return initOptions{InitOptions: scaffold.InitOptions{From: o.compose}}.run(cmd.Context(), s, args[0])
 			}
 			if len(o.compose) > 0 {
 				return o.fromCompose(cmd.Context(), s, args[0])

@@ -57,7 +57,9 @@ func (c *conversion) convertBuild(s *service) {
 		from := c.content(s, "secrets", use.Source, types.FileObjectConfig(c.project.Secrets[use.Source]))
 		s.set(image.KeyBuildSecret+cmp.Or(use.Target, use.Source), from)
 	}
-	if d, file := c.dockerfileOf(s); d != nil && d.startsS6() && s.Entrypoint == nil {
+	if c.isProcess(s) && c.program.isGenerated() {
+		c.convertGenerated(s)
+	} else if d, file := c.dockerfileOf(s); d != nil && d.startsS6() && s.Entrypoint == nil {
 		c.note(s.Name, Left, "build", "%s", needsProcess1)
 	} else if d == nil && file != "" {
 		c.note(s.Name, ToDo, "build", "%s is missing, so the image cannot be built", c.lines.shown(file))
@@ -82,7 +84,7 @@ func (c *conversion) contextService(context string) *service {
 
 // dockerfileOf returns the Dockerfile of a service, or nil if it cannot be read. file is "" if its path is not known.
 func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
-	if s.Build == nil {
+	if s.Build == nil || c.isProcess(s) && c.program.isGenerated() {
 		return nil, ""
 	}
 	text := s.Build.DockerfileInline
@@ -147,7 +149,7 @@ func (c *conversion) orderBuilds() {
 	}
 	for _, s := range c.services {
 		for _, d := range s.imports {
-			if d.on.copies > 0 {
+			if d.on.copies > 0 && !c.isProcess(s) { // processes have one image, which is built once
 				s.buildAfter(d.on)
 			}
 		}

@@ -1,4 +1,4 @@
-// Package compose converts Compose files or a Dockerfile to an application.
+// Package compose converts Compose files, a Dockerfile or the description of a program to an application.
 //
 // Each service becomes a component that is an image (package model/image). Values stay as written, so that no value of
 // .env or of the shell is copied, except where the structure of the model depends on it.
@@ -38,6 +38,11 @@ type Source struct {
 	LookupEnv func(name string) (string, bool)
 	// Port is the port on which the program of a Dockerfile listens; 0 to look for it.
 	Port uint16
+	// Describe returns the project's own program, with the given Dockerfile; "" to generate one. It is called without Files,
+	// for a Dockerfile, and for Compose files that only have servers. If it is nil, these are converted as they are.
+	Describe func(dockerfile string) (*Program, error)
+	// Shared asks for ProgramComponent also if the program has no service.
+	Shared bool
 }
 
 // withFolders returns the source with absolute folders. dir is that of the first file.
@@ -66,6 +71,13 @@ type Application struct {
 	Notes []Note
 	// Services describe the result, sorted by name.
 	Services []Service
+	// Language describes a generated Dockerfile; "" if there is none. Apps are the programs among which one was chosen.
+	Language string
+	Apps     []string
+	// Data are the files and folders of the project that stay in a volume.
+	Data []string
+	// Bindings are the services of the project's own program.
+	Bindings []Binding
 	// Sources are the files that were read, as notes name them.
 	Sources []string
 	// Secrets is empty.
@@ -79,6 +91,8 @@ type Service struct {
 	Name, Component string
 	// Image and Build are the values of these keys.
 	Image, Build string
+	// Command is the line of a process whose Dockerfile is generated.
+	Command string
 	// Copies is the number of its instances.
 	Copies int
 	Job    bool
@@ -122,8 +136,13 @@ func Read(ctx context.Context, file, name string) (*Application, error) {
 // ReadFrom converts Compose files, with the files that they include or extend, or one Dockerfile. name is the name of
 // the application; "" uses the name of the project. The error names the line, service and key that cannot be read.
 func ReadFrom(ctx context.Context, from Source, name string) (*Application, error) {
-	if slices.ContainsFunc(from.Files, IsDockerfile) {
-		return readDockerfile(from, name)
+	switch {
+	case len(from.Files) == 0 && from.Describe != nil:
+		return readProgram(from, "", name)
+	case len(from.Files) > 1 && slices.ContainsFunc(from.Files, IsDockerfile):
+		return nil, fmt.Errorf("read %s: %w", strings.Join(from.Files, ", "), errSeveral)
+	case slices.ContainsFunc(from.Files, IsDockerfile):
+		return readProgram(from, from.Files[0], name)
 	}
 	r, err := open(from)
 	if err != nil {
@@ -139,6 +158,9 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	c := newConversion(r, project, name)
 	c.noteFiles()
 	c.noteVariables()
+	if err := c.addMissingProgram(); err != nil {
+		return nil, err
+	}
 	return c.run()
 }
 
@@ -147,6 +169,7 @@ type conversion struct {
 	*reader
 	project  *types.Project
 	services []*service // sorted by name
+	program  *program   // nil if Compose files describe all
 	app      *Application
 	refused  error // the first setting that Compose refuses when it starts a service
 }
@@ -165,7 +188,9 @@ func (c *conversion) run() (*Application, error) {
 	for _, s := range c.services {
 		c.readDependencies(s)
 	}
-	c.orderBuilds()
+	if c.orderBuilds(); c.program != nil {
+		c.shareSecrets()
+	}
 	for _, s := range c.services {
 		c.convert(s)
 	}
@@ -214,9 +239,11 @@ type service struct {
 	copies                       int
 	port                         int // the first one of the container; 0 if it has none
 	imports                      []dependency
-	builtAfter                   []*service
-	job                          bool // its program ends, and others wait for its success
-	published, volumes, mounts   []string
+	// secrets are the random variables that it exports, and variables those that it imports.
+	secrets, variables         []string
+	builtAfter                 []*service
+	job                        bool // its program ends, and others wait for its success
+	published, volumes, mounts []string
 	// keys are those of its recipe, and order is the order in which they were set.
 	keys  map[string]string
 	order []string

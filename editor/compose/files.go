@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,7 +17,16 @@ var usualNames = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "
 // Find returns the name of the file in a folder that describes its containers: a Compose file, else a Dockerfile; "" if
 // there is none.
 func Find(dir string) string {
-	for _, name := range slices.Concat(usualNames, []string{"Dockerfile", "Containerfile", "dockerfile"}) {
+	return cmp.Or(firstFile(dir, usualNames...), FindDockerfile(dir))
+}
+
+// FindDockerfile is Find without Compose files.
+func FindDockerfile(dir string) string {
+	return firstFile(dir, "Dockerfile", "Containerfile", "dockerfile")
+}
+
+func firstFile(dir string, names ...string) string {
+	for _, name := range names {
 		if isFile(filepath.Join(dir, name)) {
 			return name
 		}

@@ -3,7 +3,7 @@ package compose
 import (
 	"cmp"
 	"fmt"
-	"path"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,57 +13,162 @@ import (
 	"github.com/compose-spec/compose-go/v2/loader"
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// The processes of a Procfile with a meaning of their own.
-const (
-	webProcess     = "web"
-	releaseProcess = "release"
-)
+// Program is the description of the project's own program.
+type Program struct {
+	*detect.Description
+	Project *detect.Project
+	// Dockerfile is the project's own one, as an absolute path; "" to generate one. With it, only the services count.
+	Dockerfile string
+}
 
-// readDockerfile converts a Dockerfile as if a Compose file had a service that builds it, or one for each line of the
-// Procfile.
-func readDockerfile(from Source, name string) (*Application, error) {
-	if len(from.Files) > 1 {
-		return nil, fmt.Errorf("read %s: %w", strings.Join(from.Files, ", "), errSeveral)
+// generatedFile is the name of a generated Dockerfile in the model.
+const generatedFile = "Dockerfile"
+
+// program is a Program in a conversion.
+type program struct {
+	Program
+	dockerfile string // as notes name it
+	// processes are the names of its services, and web is the one that serves HTTP; "" for none.
+	processes []string
+	web       string
+	commands  map[string]string // of the processes, if the Dockerfile is generated
+	// facets are those that all processes import, and secrets the variables that the first process generates.
+	facets, secrets []string
+}
+
+func (p *program) isGenerated() bool { return p.Dockerfile == "" }
+
+// readProgram converts a project that has no Compose file. file is its Dockerfile; "" to generate one.
+func readProgram(from Source, file, name string) (_ *Application, err error) {
+	dir := from.Root
+	if file != "" {
+		if file, err = filepath.Abs(file); err != nil {
+			return nil, err
+		}
+		dir = filepath.Dir(file)
 	}
-	file, err := filepath.Abs(from.Files[0])
-	if err == nil {
-		from, err = from.withFolders(filepath.Dir(file))
-	}
-	text := ""
-	if err == nil {
-		text, err = readText(file)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", from.Files[0], reason(err))
-	}
-	d := parseDockerfile(text, nil, "")
-	if d.line == 0 {
-		return nil, fmt.Errorf("read %s: it has no line FROM, which names the base of the image", from.Files[0])
-	}
-	context := from.shownFrom(filepath.Dir(file))
-	r := &reader{source: from, dir: context, lines: &lines{base: context}, missing: map[string]bool{}}
-	r.details.ConfigFiles = []types.ConfigFile{{Filename: file}}
-	r.lines.add(file, "", false)
-	project := &types.Project{Name: cmp.Or(loader.NormalizeProjectName(filepath.Base(context)), "app")}
-	c := newConversion(r, project, name)
-	web := types.ServiceConfig{Name: webProcess}
-	web.Restart, web.EnvFiles = types.RestartPolicyAlways, []types.EnvFile{{Path: filepath.Join(context, ".env")}}
-	web.Build = &types.BuildConfig{Context: context, Dockerfile: literal(relative(context, file))}
-	project.Services = types.Services{webProcess: web}
-	line, err := c.readProcfile(web, d)
-	if err != nil {
+	if from, err = from.withFolders(dir); err != nil {
 		return nil, err
 	}
-	if web, serves := project.Services[webProcess]; serves {
-		project.Services[webProcess] = c.withPort(web, d, line)
+	context := from.Root
+	if file != "" {
+		context = from.shownFrom(dir)
 	}
-	if env := filepath.Join(context, ".env"); !isFile(env) && sampleOf(env) != "" {
-		c.note("", Changed, "", "the program gets the variables of .env, which is missing; %s", c.copyAdvice(env))
+	p := &Program{Description: &detect.Description{}, Project: &detect.Project{}, Dockerfile: file}
+	if from.Describe != nil {
+		if p, err = from.Describe(file); err != nil {
+			return nil, err
+		}
+	}
+	r := &reader{source: from, dir: context, lines: &lines{base: context}, missing: map[string]bool{}}
+	project := &types.Project{
+		Name: cmp.Or(loader.NormalizeProjectName(filepath.Base(context)), "app"), Services: types.Services{},
+	}
+	c := newConversion(r, project, name)
+	if err := c.addProgram(*p); err != nil {
+		return nil, err
 	}
 	return c.run()
+}
+
+// addProgram adds a service that builds a program, or one for each line of its Procfile.
+func (c *conversion) addProgram(described Program) error {
+	p := &program{Program: described, commands: map[string]string{}}
+	c.program = p
+	d, file, err := c.readDockerfile()
+	if err != nil {
+		return err
+	}
+	env := filepath.Join(c.dir, ".env")
+	like := types.ServiceConfig{}
+	like.Restart, like.EnvFiles = types.RestartPolicyAlways, []types.EnvFile{{Path: env}}
+	like.Build = &types.BuildConfig{Context: c.dir, Dockerfile: literal(relative(c.dir, file))}
+	like.Environment, like.DependsOn = types.MappingWithEquals{}, types.DependsOnConfig{}
+	c.setVariables(&like)
+	c.bindServices(&like)
+	if len(p.Data) > 0 {
+		like.Volumes = []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: "data", Target: detect.DataDir}}
+		c.app.Data = p.Data
+	}
+	processes, err := c.readProcesses()
+	if err != nil {
+		return err
+	}
+	c.addProcesses(like, d, processes)
+	if !isFile(env) && sampleOf(env) != "" {
+		c.note("", Changed, "", "the program gets the variables of .env, which is missing; %s", c.copyAdvice(env))
+	}
+	for _, f := range p.Project.Findings {
+		c.noteAt(Position(f.At), "", map[bool]Fate{false: Changed, true: ToDo}[f.Urgent], "", "%s", f.Text)
+	}
+	return nil
+}
+
+// readDockerfile returns the Dockerfile of the program with its path. It writes a generated one.
+func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
+	p, text := c.program, ""
+	if file = p.Dockerfile; p.isGenerated() {
+		file = filepath.Join(c.source.Model, generatedFile)
+		text, err = p.Description.Dockerfile()
+		c.file(generatedFile, text)
+		c.app.Language, c.app.Apps = strings.Join(p.Summary, ", "), p.Project.Apps
+		c.app.Sources = append(c.app.Sources, p.Project.Manifest)
+	} else {
+		text, err = readText(file)
+		c.lines.add(file, "", false)
+		c.app.Sources = append(c.app.Sources, c.lines.shown(file))
+	}
+	if p.dockerfile = c.lines.shown(file); err != nil {
+		return nil, "", fmt.Errorf("read %s: %w", p.dockerfile, reason(err))
+	}
+	if d = parseDockerfile(text, nil, ""); d.line == 0 {
+		return nil, "", fmt.Errorf("read %s: it has no line FROM, which names the base of the image", p.dockerfile)
+	}
+	return d, file, nil
+}
+
+// process is a process of the program. Without a command, it runs that of the image.
+type process struct {
+	name, command string
+	at            Position
+}
+
+// readProcesses returns the lines of the Procfile, and the processes that the description adds.
+func (c *conversion) readProcesses() (list []process, err error) {
+	p, file, text := c.program, filepath.Join(c.dir, packages.Procfile), ""
+	if isFile(file) {
+		if text, err = readText(file); err != nil {
+			return nil, fmt.Errorf("read %s: %w", file, reason(err))
+		}
+		if !slices.Contains(c.app.Sources, c.lines.shown(file)) {
+			c.app.Sources = append(c.app.Sources, c.lines.shown(file))
+		}
+	}
+	put := func(next process) {
+		list = append(slices.DeleteFunc(list, func(have process) bool { return have.name == next.name }), next)
+	}
+	for _, e := range packages.ParseProcfile(text) {
+		if at := (Position{c.lines.shown(file), e.Line}); e.Name == "" {
+			c.noteAt(at, "", Left, "", "this line is left out: it is not NAME: COMMAND")
+		} else {
+			put(process{e.Name, e.Command, at})
+		}
+	}
+	if p.Release != "" {
+		put(process{name: detect.ReleaseProcess, command: p.Release})
+	}
+	switch {
+	case p.Start != "" && p.Worker:
+		put(process{name: "worker"})
+	case p.Start != "" || !slices.ContainsFunc(list, func(have process) bool { return have.name != detect.ReleaseProcess }):
+		put(process{name: detect.WebProcess})
+	}
+	return list, nil
 }
 
 var (
@@ -71,147 +176,80 @@ var (
 	needsShell = regexp.MustCompile("[$&|;<>*?`()~]|^\\w+=")
 	// wrapper matches the entry points that run their arguments.
 	wrapper = regexp.MustCompile(`entry|tini|dumb-init|\.sh\b|/env\b|bundle exec`)
-	// interactive are the usual names of processes that users start by hand.
-	interactive = []string{"console", "shell", "rake"}
 )
 
-// readProcfile replaces the services by the processes of the Procfile, if there is one. like is the service that they
-// copy. It returns the line of the web process.
-func (c *conversion) readProcfile(like types.ServiceConfig, d *dockerfile) (web instruction, _ error) {
-	file := filepath.Join(c.dir, packages.Procfile)
-	if !isFile(file) {
-		return web, nil
+// addProcesses adds a service for each process. like is the service that they copy.
+func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list []process) {
+	p := c.program
+	if at := slices.IndexFunc(list, func(have process) bool { return have.name == detect.ReleaseProcess }); at >= 0 {
+		list = slices.Concat(list[at:at+1], list[:at], list[at+1:])
 	}
-	text, err := readText(file)
-	if err != nil {
-		return web, fmt.Errorf("read %s: %w", file, reason(err))
-	}
-	services := types.Services{}
-	for _, e := range packages.ParseProcfile(text) {
-		at := Position{c.lines.shown(file), e.Line}
-		if e.Name == "" {
-			c.noteAt(at, "", Left, "", "this line is left out: it is not NAME: COMMAND")
-			continue
-		}
+	release := ""
+	for _, next := range list {
 		s := like
-		if s.Name, s.Command = e.Name, []string{lineMark, e.Command}; needsShell.MatchString(e.Command) {
-			s.Command = []string{"/bin/sh", "-c", literal(e.Command)}
+		s.Environment, s.DependsOn = maps.Clone(like.Environment), maps.Clone(like.DependsOn)
+		s.Name = c.freeName(next.name)
+		c.setCommand(&s, d, next.command)
+		if p.isGenerated() {
+			p.commands[s.Name] = cmp.Or(next.command, p.Start)
 		}
-		if d.entrypoint.line > 0 && !wrapper.MatchString(d.entrypoint.plain()) {
-			s.Entrypoint = []string{}
+		if release != "" {
+			s.DependsOn[release] = types.ServiceDependency{Condition: types.ServiceConditionCompletedSuccessfully, Required: true}
 		}
 		switch {
-		case e.Name == webProcess:
-			web = instruction{packages.Procfile, e.Command, at.Line}
-		case e.Name == releaseProcess:
-			s.Restart = ""
-		case slices.Contains(interactive, e.Name):
+		case next.name == detect.WebProcess && p.isGenerated():
+			port := strconv.Itoa(int(p.Port))
+			s, p.web, s.Environment["PORT"] = c.publish(s, []string{port}), s.Name, &port
+		case next.name == detect.WebProcess:
+			s = c.withPort(s, d, instruction{packages.Procfile, next.command, next.at.Line})
+		case next.name == detect.ReleaseProcess:
+			s.Restart, release = "", s.Name
+		case next.command == "":
+			s.Restart = types.RestartPolicyOnFailure // it may be a script that ends
+		case detect.IsInteractive(next.name):
 			s.Scale = new(0)
-			c.noteAt(at, e.Name, Changed, "", "it has no instance, because it needs a terminal")
+			c.noteAt(next.at, s.Name, Changed, "", "it has no instance, because it needs a terminal")
 		}
-		services[e.Name] = s
+		c.project.Services[s.Name], p.processes = s, append(p.processes, s.Name)
 	}
-	if _, released := services[releaseProcess]; len(services) == 0 || released && len(services) == 1 {
-		services[webProcess] = like
-	}
-	for name, s := range services { // any order: each changes itself only
-		if _, released := services[releaseProcess]; released && name != releaseProcess {
-			s.DependsOn = types.DependsOnConfig{
-				releaseProcess: {Condition: types.ServiceConditionCompletedSuccessfully, Required: true},
-			}
-			services[name] = s
-		}
-	}
-	c.project.Services, c.app.Sources = services, append(c.app.Sources, c.lines.shown(file))
-	return web, nil
 }
 
-const (
-	// defaultPort is given to a program as PORT if nothing names its port.
-	defaultPort = 8080
-	// Ports below firstFreePort need privileges on the host, so they are published portShift higher.
-	firstFreePort, portShift = 1024, 8000
-)
-
-// withPort returns the web service with its published ports. process is its line of the Procfile, if it has one.
-func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process instruction) types.ServiceConfig {
-	ports := d.ports(process)
-	if c.source.Port != 0 {
-		ports = []string{strconv.Itoa(int(c.source.Port))}
+// freeName returns a name that no service has.
+func (c *conversion) freeName(name string) string {
+	if _, taken := c.project.Services[name]; taken {
+		return c.freeName("app-" + name)
 	}
-	tell := len(ports) == 0 || process.line > 0 || c.source.Port != 0 ||
-		d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text)
-	if len(ports) == 0 {
-		ports = []string{strconv.Itoa(defaultPort)}
-		c.noteAt(Position{c.app.Sources[0], d.line}, "", Changed, "", "no EXPOSE names a port, so the program gets "+
-			"PORT=%d, which is published; if it listens on another one, run roboconf init --port NUMBER", defaultPort)
-	}
-	if tell {
-		s.Environment = types.MappingWithEquals{"PORT": new(strconv.Itoa(portNumber(ports[0])))}
-	}
-	var taken []int
-	for _, port := range ports {
-		inner := portNumber(port)
-		_, protocol, _ := strings.Cut(strings.ToLower(port), "/")
-		host := inner
-		if inner < firstFreePort {
-			host += portShift
-			isHost := func(p string) bool { return portNumber(p) == host }
-			for slices.Contains(taken, host) || slices.ContainsFunc(ports, isHost) {
-				host++
-			}
-		}
-		taken = append(taken, host)
-		s.Ports = append(s.Ports, types.ServicePortConfig{
-			Target: uint32(inner), Published: strconv.Itoa(host), Protocol: protocol,
-		})
-	}
-	return s
+	return name
 }
 
-var (
-	portVariable = regexp.MustCompile(`\$\{?PORT\b`)
-	// portInCommand matches an option that names a port, an address with one, and the servers that take it alone.
-	portInCommand = regexp.MustCompile(`(?:--?(?:[\w.-]*[.-])?port[= ]|(?:^| )-[pl] ?|PORT=|PORT:-|` +
-		`(?:^|[ =]|//)(?:[\d.]+|\[::\]|localhost|\*|\+)?:|http\.server |runserver )([0-9]{2,5})\b`)
-)
-
-// basePorts are the ports that official images expose, by the last part of their name.
-var basePorts = map[string]string{
-	"nginx": "80", "httpd": "80", "caddy": "80", "wordpress": "80", "drupal": "80", "openresty": "80",
-	"nginx-unprivileged": "8080", "tomcat": "8080", "jetty": "8080", "aspnet": "8080", "ghost": "2368",
-}
-
-// ports returns the ports on which the program listens, as PORT[/PROTOCOL]; none if nothing names them. process
-// replaces the command, if it has a line.
-func (d *dockerfile) ports(process instruction) (ports []string) {
-	line := d.entrypoint.plain() + " " + d.command.plain()
-	if process.line > 0 {
-		line = process.text
-	}
-	var inCommand []string
-	if m := portInCommand.FindStringSubmatch(d.expand(line)); m != nil && portNumber(m[1]) > 0 {
-		inCommand = m[1:]
-	}
-	for _, e := range d.exposed {
-		port := strings.TrimSuffix(strings.ToLower(e.text), "/tcp")
-		if portNumber(port) > 0 && !slices.Contains(ports, port) {
-			ports = append(ports, port)
-		}
-	}
-	name, _, _ := strings.Cut(d.base, "@")
-	name, tag, _ := strings.Cut(path.Base(name), ":")
+func (c *conversion) setCommand(s *types.ServiceConfig, d *dockerfile, line string) {
 	switch {
-	case process.line > 0 && inCommand != nil:
-		return inCommand
-	case ports != nil:
-		return ports
-	case portNumber(d.env["PORT"].text) > 0:
-		return []string{d.env["PORT"].text}
-	case inCommand != nil:
-		return inCommand
-	case name == "php" && strings.Contains(tag, "apache"):
-		return []string{"80"}
+	case line == "":
+		return
+	case !needsShell.MatchString(line):
+		s.Command = []string{lineMark, line}
+	case c.program.isGenerated():
+		for _, word := range detect.Command(line) {
+			s.Command = append(s.Command, literal(word))
+		}
+	default:
+		s.Command = []string{"/bin/sh", "-c", literal(line)}
 	}
-	return strings.Fields(basePorts[name])
+	if d.entrypoint.line > 0 && !wrapper.MatchString(d.entrypoint.plain()) {
+		s.Entrypoint = []string{}
+	}
+}
+
+// isProcess reports whether a service is a process of the program.
+func (c *conversion) isProcess(s *service) bool {
+	return c.program != nil && slices.Contains(c.program.processes, s.Name)
+}
+
+// convertGenerated sets the keys of a process whose Dockerfile is generated.
+func (c *conversion) convertGenerated(s *service) {
+	s.put(image.KeyBuildFiles, "git")
+	s.put(image.KeyBuildMirrors, "true")
+	if s.Name == c.program.web {
+		s.put(image.KeyWeb, strconv.Itoa(int(c.program.Port)))
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/javaprops"
@@ -29,15 +30,25 @@ func (c *conversion) file(name, text string) {
 // write generates the files of the application.
 func (c *conversion) write() {
 	graph := "# What all machines have in common.\n" + machineComponent + " {\n\tinstaller: target;\n}\n"
-	instances := ""
+	instances, shared := "", c.program != nil && (c.program.isGenerated() || len(c.program.facets) > 0 || c.source.Shared)
+	if shared {
+		graph += "\n# What the processes of the program have in common.\n" + ProgramComponent + " {\n\tinstaller: script;\n"
+		if facets := c.program.facets; len(facets) > 0 {
+			graph += "\timports: " + strings.Join(facets, ".*, ") + ".*;\n"
+		}
+		graph += "}\n"
+	}
 	for _, s := range c.services {
-		graph += s.components()
+		graph += s.components(shared && c.isProcess(s))
 		instances += s.instances()
 		c.file("graph/"+s.component+"/"+load.RecipeFile, c.recipe(s))
 		c.app.Services = append(c.app.Services, Service{
 			Name: s.Name, Component: s.component, Image: s.keys[image.KeyImage], Build: s.keys[image.KeyBuild],
 			Copies: s.copies, Job: s.job, Ports: s.published, Mounts: s.mounts,
 		})
+		if c.program != nil {
+			c.app.Services[len(c.app.Services)-1].Command = c.program.commands[s.Name]
+		}
 	}
 	descriptor := fmt.Sprintf(descriptorText, c.app.Name)
 	if instances != "" {
@@ -52,15 +63,22 @@ func (c *conversion) write() {
 }
 
 // components returns the definitions of its component and its machine.
-func (s *service) components() string {
+func (s *service) components(extendsProgram bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n%s {\n\textends: %s;\n\tchildren: %s;\n}\n", s.machine, machineComponent, s.component)
-	fmt.Fprintf(&b, "\n%s {\n\tinstaller: script;\n\texports: ip", s.component)
+	kind, child := "installer: script", s.component
+	if extendsProgram {
+		kind, child = "extends: "+ProgramComponent, ProgramComponent
+	}
+	fmt.Fprintf(&b, "\n%s {\n\textends: %s;\n\tchildren: %s;\n}\n", s.machine, machineComponent, child)
+	fmt.Fprintf(&b, "\n%s {\n\t%s;\n\texports: ip", s.component, kind)
 	if s.port > 0 {
 		fmt.Fprintf(&b, ", port = %d", s.port)
 	}
+	for _, name := range s.secrets {
+		b.WriteString(", random[secret] " + name)
+	}
 	b.WriteString(";\n")
-	var imports []string
+	imports := slices.Clone(s.variables)
 	for _, d := range s.imports {
 		if imports = append(imports, d.on.component+".ip"); d.optional {
 			imports[len(imports)-1] += " (optional)"

@@ -124,7 +124,7 @@ var mayReach = []importRule{
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/compose", "it reads another format, which only new projects need", language + yaml + `
-		internal/javaprops`},
+		editor/detect github.com/pelletier/go-toml/v2 internal/javaprops internal/shellword`},
 	{"editor/detect/...", "a language only reads the files that it is given", language + `
 		editor/detect/... internal/golden internal/shellword github.com/rogpeppe/go-internal
 		github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 golang.org/x/mod go.yaml.in/yaml/v4`},

@@ -1,9 +1,7 @@
 package scaffold
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,68 +11,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/model/packages"
 )
-
-const (
-	// baselineFile has what init generated last, relative to the model. It tells the user's edits from the project's.
-	baselineFile   = ".roboconf/init.json"
-	baselineFormat = 1
-)
-
-// baseline is the content of baselineFile.
-type baseline struct {
-	Format int `json:"format"`
-	// Name is kept, because another clone of the project may be in a folder with another name.
-	Name string `json:"name"`
-	// From are the files that the user chose, relative to the project.
-	From []string `json:"from,omitempty"`
-	Port uint16   `json:"port,omitempty"`
-	// Files has the lines of each file, so that version control shows small differences.
-	Files map[string][]string `json:"files"`
-}
-
-func readBaseline(model string) (b baseline, err error) {
-	file := filepath.Join(model, baselineFile)
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return b, err
-	}
-	if err = json.Unmarshal(data, &b); b.Format > baselineFormat {
-		return b, fmt.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
-			file, b.Format, baselineFormat)
-	}
-	for name := range b.Files { // any order: the error is the same
-		if !filepath.IsLocal(name) {
-			err = errors.New("it names a file outside of the model")
-		}
-	}
-	if err != nil || b.Format < 1 {
-		return b, fmt.Errorf("read %s: %w; restore it, or move %s away to begin again",
-			file, cmp.Or(err, errors.New("it has no format")), model)
-	}
-	return b, nil
-}
-
-func (b baseline) texts() map[string]string {
-	texts := map[string]string{}
-	for name, lines := range b.Files {
-		texts[name] = strings.Join(lines, "\n")
-	}
-	return texts
-}
-
-func (b baseline) encode() string {
-	var text strings.Builder
-	e := json.NewEncoder(&text)
-	e.SetEscapeHTML(false)
-	e.SetIndent("", "  ")
-	_ = e.Encode(b) // it has only strings and numbers
-	return text.String()
-}
 
 // InitOptions are the choices of a user. Those that are not set are as last time.
 type InitOptions struct {
@@ -82,6 +26,9 @@ type InitOptions struct {
 	From []string
 	// Port is compose.Source.Port.
 	Port uint16
+	// App and Start are those of detect.Choices, and Needs the words of detect.ParseNeeds.
+	App, Start string
+	Needs      []string
 	// LookupEnv returns a variable of the shell.
 	LookupEnv func(name string) (string, bool)
 }
@@ -97,6 +44,7 @@ type Plan struct {
 	// Conflicts name the parts that both the user and the project changed. The user's version stays.
 	Conflicts []string
 
+	packages []detect.Service // those to add
 	baseline baseline
 }
 
@@ -130,9 +78,10 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	if p.App, err = p.baseline.convert(ctx, root, o.LookupEnv); err != nil {
 		return nil, err
 	}
-	if o.Port != 0 && !compose.IsDockerfile(p.App.Sources[0]) {
-		return nil, fmt.Errorf("--port is for a Dockerfile; %s names its ports itself", p.App.Sources[0])
+	if err := o.check(p.App); err != nil {
+		return nil, err
 	}
+	p.planPackages(old)
 	p.baseline.Name, p.baseline.Files = p.App.Name, map[string][]string{}
 	for _, f := range p.App.Files {
 		p.baseline.Files[f.Name] = strings.Split(f.Text, "\n")
@@ -143,99 +92,97 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	return p, p.merge(old.texts(), textsOf(p.App))
 }
 
-// with returns the choices of the last time, with the new ones.
-func (b baseline) with(root string, o InitOptions) (baseline, error) {
-	b.Format, b.Port = baselineFormat, cmp.Or(o.Port, b.Port)
-	if len(o.From) > 0 {
-		b.From = nil
-	}
-	for _, file := range o.From {
-		if file == "-" {
-			return b, errors.New("--from needs a file, because init reads it again when the project changes")
-		}
-		if _, err := os.Stat(file); err != nil && !filepath.IsAbs(file) {
-			file = filepath.Join(root, file)
-		}
-		absRoot, rootErr := filepath.Abs(root)
-		abs, fileErr := filepath.Abs(file)
-		name, err := filepath.Rel(absRoot, abs)
-		if err = errors.Join(rootErr, fileErr, err); err != nil {
-			return b, fmt.Errorf("find %s: %w", file, err)
-		}
-		b.From = append(b.From, filepath.ToSlash(name))
-	}
-	return b, nil
-}
-
-// lookup returns a variable of the shell.
-type lookup = func(name string) (string, bool)
-
-// convert reads the files of the project.
-func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
-	names := b.From
-	if len(names) == 0 {
-		names = []string{compose.Find(root)}
-	}
-	if names[0] == "" {
-		return nil, nothingToConvert(root)
-	}
-	from := compose.Source{Root: root, Model: filepath.Join(root, workspace.ModelFolder), LookupEnv: env, Port: b.Port}
-	for _, name := range names {
-		from.Files = append(from.Files, filepath.Join(root, filepath.FromSlash(name)))
-	}
-	return compose.ReadFrom(ctx, from, b.Name)
-}
-
-// mostCandidates limits the files that an error proposes.
-const mostCandidates = 6
-
-// nothingToConvert returns the error for a project without a file of a usual name, with what to do instead.
-func nothingToConvert(root string) error {
-	candidates := compose.Variants(root)
-	entries, _ := os.ReadDir(root) // the error below is true in any case
-	for _, e := range entries {
-		if e.IsDir() && e.Name() != "node_modules" {
-			for _, name := range compose.Variants(filepath.Join(root, e.Name())) {
-				candidates = append(candidates, e.Name()+"/"+name)
-			}
-		}
-	}
-	advice := "write a Dockerfile for your program, or start from a sample with: roboconf new NAME"
-	if _, err := os.Stat(filepath.Join(root, packages.Procfile)); err == nil {
-		advice = "write a Dockerfile, or run the lines of its Procfile with: roboconf new . && roboconf add app"
-	}
-	if len(candidates) > 0 {
-		advice = "choose one with --from: " + strings.Join(candidates[:min(len(candidates), mostCandidates)], ", ")
-	}
-	if root == "." {
-		root = "this folder"
-	}
-	return fmt.Errorf("%s has no compose.yaml and no Dockerfile; %s", root, advice)
-}
-
-// Apply writes the model. A new one appears at once or not at all. In an existing one each file is replaced at once and
-// the baseline last, so that another run completes an interrupted one.
-func (p *Plan) Apply() error {
-	if p.New {
-		if err := p.create(); err != nil {
-			return fmt.Errorf("create %s: %w", p.Model, err)
-		}
-		return nil
-	}
-	changes := p.Changes
-	if old, _ := os.ReadFile(filepath.Join(p.Model, baselineFile)); string(old) != p.baseline.encode() {
-		changes = append(slices.Clone(changes), Change{Name: baselineFile, After: p.baseline.encode()})
-	}
-	for _, c := range changes {
-		file := filepath.Join(p.Model, filepath.FromSlash(c.Name))
-		if err := replace(file, c.After); err != nil {
-			return fmt.Errorf("update %s: %w", file, err)
-		}
+// check returns an error for a choice that the result does not follow.
+func (o InitOptions) check(app *compose.Application) error {
+	built := app.Language != "" || slices.ContainsFunc(app.Sources, compose.IsDockerfile)
+	switch {
+	case o.Port != 0 && !built:
+		return fmt.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
+	case len(o.Needs) > 0 && !built:
+		return fmt.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
+	case o.Start+o.App != "" && app.Language == "":
+		return fmt.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself", app.Sources[0])
 	}
 	return nil
 }
 
-func (p *Plan) create() error {
+// planPackages finds the packages that the program needs, and that init has not added before.
+func (p *Plan) planPackages(old baseline) {
+	for _, b := range p.App.Bindings {
+		if b.Server == "" && (!slices.Contains(old.Packages, b.Service) || slices.Contains(p.baseline.Needs, b.Service) && !p.has(b.Service)) {
+			p.packages = append(p.packages, b.Service)
+		}
+	}
+	p.baseline.Packages = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Packages, p.packages))))
+	for _, s := range old.Packages {
+		if !slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool { return b.Service == s }) && p.has(s) {
+			p.Conflicts = append(p.Conflicts, fmt.Sprintf("%s stays with its data, though the program no longer gets it; "+
+				"to remove it: roboconf packages remove %[1]s", s))
+		}
+	}
+}
+
+func (p *Plan) has(s detect.Service) bool {
+	_, err := os.Stat(filepath.Join(p.Model, packages.Dir, string(s)))
+	return err == nil
+}
+
+// Changed reports whether Apply changes an existing model.
+func (p *Plan) Changed() bool { return len(p.Changes)+len(p.packages) > 0 }
+
+// addPackages adds the servers of the program to the model in a folder, as roboconf add does.
+func (p *Plan) addPackages(ctx context.Context, dir string) error {
+	if len(p.packages) == 0 {
+		return nil
+	}
+	d, err := edit.Open(dir)
+	for _, s := range p.packages {
+		if err == nil {
+			err = d.Add(ctx, edit.Service{Ref: catalogue.Ref{Location: string(s)}, For: []string{compose.ProgramComponent}})
+		}
+	}
+	if err != nil {
+		return err
+	}
+	c, err := d.Finish()
+	if err != nil {
+		return err
+	}
+	return c.Write(ctx)
+}
+
+// Apply writes the model. A new one appears at once or not at all. In an existing one each file is replaced at once and
+// the baseline last, so that another run completes an interrupted one.
+func (p *Plan) Apply(ctx context.Context) error {
+	if p.New {
+		if err := p.create(ctx); err != nil {
+			return fmt.Errorf("create %s: %w", p.Model, err)
+		}
+		return nil
+	}
+	for _, c := range p.Changes {
+		if err := p.replace(c.Name, c.After); err != nil {
+			return err
+		}
+	}
+	if err := p.addPackages(ctx, p.Model); err != nil {
+		return fmt.Errorf("add the services to %s: %w", p.Model, err)
+	}
+	if old, _ := os.ReadFile(filepath.Join(p.Model, baselineFile)); string(old) == p.baseline.encode() {
+		return nil
+	}
+	return p.replace(baselineFile, p.baseline.encode())
+}
+
+func (p *Plan) replace(name, text string) error {
+	file := filepath.Join(p.Model, filepath.FromSlash(name))
+	if err := replace(file, text); err != nil {
+		return fmt.Errorf("update %s: %w", file, err)
+	}
+	return nil
+}
+
+func (p *Plan) create(ctx context.Context) error {
 	files := textsOf(p.App)
 	files[baselineFile] = p.baseline.encode()
 	_ = os.Remove(p.Model) // an empty folder
@@ -243,7 +190,10 @@ func (p *Plan) create() error {
 		for _, name := range folders {
 			_ = os.Remove(filepath.Join(tmp, name)) // version control would not keep empty ones
 		}
-		return writeAll(tmp, files)
+		if err := writeAll(tmp, files); err != nil {
+			return err
+		}
+		return p.addPackages(ctx, tmp)
 	})
 }
 
@@ -265,7 +215,8 @@ func replace(file, text string) error {
 func Outdated(ctx context.Context, model string, env lookup) string {
 	b, err := readBaseline(model)
 	root := workspace.RootOf(model)
-	if err != nil || root == "" || len(b.From) == 0 && compose.Find(root) == "" { // the model may have replaced them
+	generated := b.Files["Dockerfile"] != nil
+	if err != nil || root == "" || len(b.From) == 0 && !generated && compose.Find(root) == "" { // the model may have replaced them
 		return ""
 	}
 	app, err := b.convert(ctx, root, env)

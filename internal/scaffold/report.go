@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -18,7 +19,9 @@ func Summary(app *compose.Application) []string {
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, s := range app.Services {
 		from, details := s.Image, s.Ports
-		if s.Build != "" {
+		if s.Command != "" {
+			from = shortened(s.Command)
+		} else if s.Build != "" {
 			from = "build " + s.Build
 		}
 		switch {
@@ -33,8 +36,15 @@ func Summary(app *compose.Application) []string {
 	}
 	_ = w.Flush() // a builder does not fail
 	lines := []string{fmt.Sprintf("%s, from %s:", app.Name, strings.Join(app.Sources, " and "))}
+	if app.Language != "" {
+		lines[0] += " " + app.Language
+	}
 	for line := range strings.Lines(b.String()) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
+	}
+	lines = append(lines, bindings(app)...)
+	if len(app.Data) > 0 {
+		lines = append(lines, "kept in the volume data: "+strings.Join(app.Data, ", "))
 	}
 	var mounts []string
 	for _, s := range app.Services {
@@ -46,6 +56,30 @@ func Summary(app *compose.Application) []string {
 		lines = append(append(lines, "mounts:"), mounts...)
 	}
 	return append(lines, Findings(app)...)
+}
+
+// shortened returns the beginning of a command, so that its row fits on a screen of 80 columns.
+func shortened(command string) string {
+	if runes := []rune(command); len(runes) > 56 {
+		return string(runes[:53]) + "..."
+	}
+	return command
+}
+
+// bindings returns the lines that name the services of the program, with the reason and the variables of each.
+func bindings(app *compose.Application) (lines []string) {
+	title := "services:"
+	for _, b := range app.Bindings {
+		line := "  " + cmp.Or(b.Server, string(b.Service))
+		if b.Driver != "" {
+			line, title = line+", for "+b.Driver+" in "+b.At.File, "services (to choose others, or none: --needs):"
+		}
+		lines = append(lines, line+": "+strings.Join(b.Variables, ", "))
+	}
+	if lines == nil {
+		return nil
+	}
+	return append([]string{title}, lines...)
 }
 
 // namedServices is how many services one finding names.
@@ -102,7 +136,10 @@ func (p *Plan) Report() []string {
 		lines = append(lines, "--- "+name, "+++ "+name)
 		lines = append(lines, strings.Split(strings.TrimSuffix(unified, "\n"), "\n")...)
 	}
-	return append(lines, p.Conflicts...)
+	for _, conflict := range p.Conflicts {
+		lines = append(lines, strings.Split(conflict, "\n")...)
+	}
+	return lines
 }
 
 // Outcome says in one line what Apply did, or would do.
@@ -113,7 +150,7 @@ func (p *Plan) Outcome(applied bool) string {
 		return "created " + model
 	case p.New:
 		return "would create " + model
-	case len(p.Changes) == 0:
+	case !p.Changed():
 		return "nothing to change in " + model
 	case applied:
 		return "updated " + model

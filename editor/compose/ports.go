@@ -1,0 +1,111 @@
+package compose
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+)
+
+const (
+	// defaultPort is given to a program as PORT if nothing names its port.
+	defaultPort = 8080
+	// Ports below firstFreePort need privileges on the host, so they are published portShift higher.
+	firstFreePort, portShift = 1024, 8000
+)
+
+// withPort returns the web service with its published ports. process is its line of the Procfile, if it has one.
+func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process instruction) types.ServiceConfig {
+	ports := d.ports(process)
+	if c.source.Port != 0 {
+		ports = []string{strconv.Itoa(int(c.source.Port))}
+	}
+	tell := len(ports) == 0 || process.line > 0 || c.source.Port != 0 ||
+		d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text)
+	if len(ports) == 0 {
+		ports = []string{strconv.Itoa(defaultPort)}
+		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed, "", "no EXPOSE names a port, so the program gets "+
+			"PORT=%d, which is published; if it listens on another one, run roboconf init --port NUMBER", defaultPort)
+	}
+	if tell {
+		s.Environment["PORT"] = new(strconv.Itoa(portNumber(ports[0])))
+	}
+	return c.publish(s, ports)
+}
+
+// publish returns a service whose ports are published, on ports that no other service has.
+func (c *conversion) publish(s types.ServiceConfig, ports []string) types.ServiceConfig {
+	var taken []int
+	for _, name := range sortedKeys(c.project.Services) {
+		for _, p := range c.project.Services[name].Ports {
+			taken = append(taken, portNumber(c.resolve(p.Published)))
+		}
+	}
+	for _, port := range ports {
+		inner := portNumber(port)
+		_, protocol, _ := strings.Cut(strings.ToLower(port), "/")
+		host := inner
+		if inner < firstFreePort {
+			host += portShift
+		}
+		isHost := func(p string) bool { return portNumber(p) == host && host != inner }
+		for protocol != "udp" && slices.Contains(taken, host) || slices.ContainsFunc(ports, isHost) {
+			host++
+		}
+		taken = append(taken, host)
+		s.Ports = append(s.Ports, types.ServicePortConfig{
+			Target: uint32(inner), Published: strconv.Itoa(host), Protocol: protocol,
+		})
+	}
+	return s
+}
+
+var (
+	portVariable = regexp.MustCompile(`\$\{?PORT\b`)
+	// portInCommand matches an option that names a port, an address with one, and the servers that take it alone.
+	portInCommand = regexp.MustCompile(`(?:--?(?:[\w.-]*[.-])?port[= ]|(?:^| )-[pl] ?|PORT=|PORT:-|` +
+		`(?:^|[ =]|//)(?:[\d.]+|\[::\]|localhost|\*|\+)?:|http\.server |runserver )([0-9]{2,5})\b`)
+)
+
+// basePorts are the ports that official images expose, by the last part of their name.
+var basePorts = map[string]string{
+	"nginx": "80", "httpd": "80", "caddy": "80", "wordpress": "80", "drupal": "80", "openresty": "80",
+	"nginx-unprivileged": "8080", "tomcat": "8080", "jetty": "8080", "aspnet": "8080", "ghost": "2368",
+}
+
+// ports returns the ports on which the program listens, as PORT[/PROTOCOL]; none if nothing names them. process
+// replaces the command, if it has a line.
+func (d *dockerfile) ports(process instruction) (ports []string) {
+	line := d.entrypoint.plain() + " " + d.command.plain()
+	if process.line > 0 {
+		line = process.text
+	}
+	var inCommand []string
+	if m := portInCommand.FindStringSubmatch(d.expand(line)); m != nil && portNumber(m[1]) > 0 {
+		inCommand = m[1:]
+	}
+	for _, e := range d.exposed {
+		port := strings.TrimSuffix(strings.ToLower(e.text), "/tcp")
+		if portNumber(port) > 0 && !slices.Contains(ports, port) {
+			ports = append(ports, port)
+		}
+	}
+	name, _, _ := strings.Cut(d.base, "@")
+	name, tag, _ := strings.Cut(path.Base(name), ":")
+	switch {
+	case process.line > 0 && inCommand != nil:
+		return inCommand
+	case ports != nil:
+		return ports
+	case portNumber(d.env["PORT"].text) > 0:
+		return []string{d.env["PORT"].text}
+	case inCommand != nil:
+		return inCommand
+	case name == "php" && strings.Contains(tag, "apache"):
+		return []string{"80"}
+	}
+	return strings.Fields(basePorts[name])
+}

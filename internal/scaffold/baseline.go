@@ -1,0 +1,116 @@
+package scaffold
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+const (
+	// baselineFile has what init generated last, relative to the model. It tells the user's edits from the project's.
+	baselineFile = ".roboconf/init.json"
+	// Format 1 is from before programs were recognised. Such a model keeps its meaning until the user chooses more.
+	plainFormat, baselineFormat = 1, 2
+)
+
+// baseline is the content of baselineFile.
+type baseline struct {
+	Format int `json:"format"`
+	// Name is kept, because another clone of the project may be in a folder with another name.
+	Name string `json:"name"`
+	// From are the files that the user chose, relative to the project.
+	From  []string `json:"from,omitempty"`
+	Port  uint16   `json:"port,omitempty"`
+	App   string   `json:"app,omitempty"`
+	Start string   `json:"start,omitempty"`
+	// Needs are the services that the user chose; nil for those that are proposed.
+	Needs []detect.Service `json:"needs,omitzero"`
+	// Packages are those that init has added. It does not add them again.
+	Packages []detect.Service `json:"packages,omitempty"`
+	// Files has the lines of each file, so that version control shows small differences.
+	Files map[string][]string `json:"files"`
+}
+
+func readBaseline(model string) (b baseline, err error) {
+	file := filepath.Join(model, baselineFile)
+	data, err := os.ReadFile(file)
+	if err != nil {
+		return b, err
+	}
+	if err = json.Unmarshal(data, &b); b.Format > baselineFormat {
+		return b, fmt.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
+			file, b.Format, baselineFormat)
+	}
+	for name := range b.Files { // any order: the error is the same
+		if !filepath.IsLocal(name) {
+			err = errors.New("it names a file outside of the model")
+		}
+	}
+	for n, name := range b.Needs {
+		if err == nil {
+			b.Needs[n], err = detect.ServiceNamed(string(name))
+		}
+	}
+	if err != nil || b.Format < 1 {
+		return b, fmt.Errorf("read %s: %w; restore it, or move %s away to begin again",
+			file, cmp.Or(err, errors.New("it has no format")), model)
+	}
+	return b, nil
+}
+
+func (b baseline) texts() map[string]string {
+	texts := map[string]string{}
+	for name, lines := range b.Files {
+		texts[name] = strings.Join(lines, "\n")
+	}
+	return texts
+}
+
+func (b baseline) encode() string {
+	var text strings.Builder
+	e := json.NewEncoder(&text)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", "  ")
+	_ = e.Encode(b) // it has only strings and numbers
+	return text.String()
+}
+
+// with returns the choices of the last time, with the new ones.
+func (b baseline) with(root string, o InitOptions) (baseline, error) {
+	b.Port, b.App, b.Start = cmp.Or(o.Port, b.Port), cmp.Or(o.App, b.App), cmp.Or(o.Start, b.Start)
+	if b.Format != plainFormat || len(o.From)+len(o.Needs) > 0 || compose.Find(root) == "" {
+		b.Format = baselineFormat
+	}
+	if len(o.Needs) > 0 {
+		var err error
+		if b.Needs, err = detect.ParseNeeds(o.Needs); err != nil {
+			return b, fmt.Errorf("--needs: %w", err)
+		}
+	}
+	if len(o.From) > 0 {
+		b.From, b.App = nil, o.App
+	}
+	for _, file := range o.From {
+		if file == "-" {
+			return b, errors.New("--from needs a file, because init reads it again when the project changes")
+		}
+		if _, err := os.Stat(file); err != nil && !filepath.IsAbs(file) {
+			file = filepath.Join(root, file)
+		}
+		absRoot, rootErr := filepath.Abs(root)
+		abs, fileErr := filepath.Abs(file)
+		name, err := filepath.Rel(absRoot, abs)
+		if err = errors.Join(rootErr, fileErr, err); err != nil {
+			return b, fmt.Errorf("find %s: %w", file, err)
+		}
+		b.From = append(b.From, filepath.ToSlash(name))
+	}
+	return b, nil
+}

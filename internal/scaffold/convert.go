@@ -1,0 +1,141 @@
+package scaffold
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/all"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// Find returns the file that marks a folder as a project: a Compose file, a Dockerfile, a manifest or a Procfile; "" if
+// there is none. Source files alone do not count, because any folder may have some.
+func Find(dir string) string {
+	if name := compose.Find(dir); name != "" {
+		return name
+	}
+	var names []string
+	entries, _ := os.ReadDir(dir) // a folder that cannot be read has none
+	for _, e := range entries {
+		if !e.IsDir() {
+			names = append(names, e.Name())
+		}
+	}
+	p := &detect.Project{Files: names}
+	for _, l := range all.Languages() {
+		if found := p.Glob(l.Manifests...); len(found) > 0 && !l.Weak {
+			return found[0]
+		}
+	}
+	return p.First(packages.Procfile)
+}
+
+// isManifest reports whether a language recognises a file by its name.
+func isManifest(name string) bool {
+	return name == packages.Procfile || slices.ContainsFunc(all.Languages(), func(l detect.Language) bool {
+		return len((&detect.Project{Files: []string{name}}).Glob(l.Manifests...)) > 0
+	})
+}
+
+// lookup returns a variable of the shell.
+type lookup = func(name string) (string, bool)
+
+// convert reads the files of the project.
+func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
+	from := compose.Source{
+		Root: root, Model: filepath.Join(root, workspace.ModelFolder), LookupEnv: env, Port: b.Port, Shared: len(b.Packages) > 0,
+	}
+	names, manifest := b.From, ""
+	switch {
+	case len(names) == 0:
+		names = strings.Fields(compose.Find(root))
+	case len(names) == 1 && isManifest(names[0]):
+		names, manifest = nil, names[0]
+	case len(names) == 1 && isManifest(path.Base(names[0])):
+		return nil, fmt.Errorf("%s belongs to a project of its own; run: roboconf init %s", names[0], filepath.Join(root, path.Dir(names[0])))
+	}
+	for _, name := range names {
+		from.Files = append(from.Files, filepath.Join(root, filepath.FromSlash(name)))
+	}
+	if chosenCompose := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0]); b.Format != plainFormat && !chosenCompose {
+		from.Describe = func(dockerfile string) (*compose.Program, error) { return b.describe(ctx, root, manifest, dockerfile) }
+	}
+	app, err := compose.ReadFrom(ctx, from, b.Name)
+	if errors.Is(err, detect.ErrNoProgram) {
+		return nil, nothingToConvert(root)
+	}
+	return app, err
+}
+
+// describe recognises the program of a project.
+func (b baseline) describe(ctx context.Context, root, manifest, dockerfile string) (*compose.Program, error) {
+	files, err := gitfiles.Files(ctx, root, workspace.ModelFolder)
+	if err != nil && dockerfile == "" { // the project's own Dockerfile has no such limits
+		return nil, err
+	}
+	names := make([]string, len(files))
+	for n, f := range files {
+		names[n] = f.Name
+	}
+	choices := detect.Choices{Manifest: manifest, App: b.App, Start: b.Start, Port: b.Port, Needs: b.Needs}
+	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
+	if dockerfile != "" {
+		p.Description = detect.Services(all.Languages(), p.Project)
+		return p, nil
+	}
+	p.Description, err = detect.Describe(all.Languages(), p.Project)
+	if _, unknown := errors.AsType[*detect.NoStartError](err); unknown {
+		err = fmt.Errorf("%w; name the command with: roboconf init --start COMMAND, or in a Procfile as web: COMMAND", err)
+	}
+	return p, err
+}
+
+// mostCandidates limits the files that an error proposes.
+const mostCandidates = 6
+
+// nothingToConvert returns the error for a folder without a program, with what to do instead.
+func nothingToConvert(root string) error {
+	var projects []string
+	candidates := compose.Variants(root)
+	entries, _ := os.ReadDir(root) // the error below is true in any case
+	for _, e := range entries {
+		dir := filepath.Join(root, e.Name())
+		if !e.IsDir() || e.Name() == "node_modules" || strings.HasPrefix(e.Name(), ".") && e.Name() != ".devcontainer" {
+			continue
+		}
+		for _, name := range compose.Variants(dir) {
+			candidates = append(candidates, e.Name()+"/"+name)
+		}
+		if Find(dir) != "" && compose.Find(dir) == "" {
+			projects = append(projects, dir)
+		}
+	}
+	advice := "go to the folder of your project, or start from a sample with: roboconf new NAME"
+	switch {
+	case len(candidates) > 0:
+		advice = "choose a file with --from: " + strings.Join(candidates[:min(len(candidates), mostCandidates)], ", ")
+	case len(projects) > 0:
+		advice = "name the folder of a project: " + strings.Join(projects[:min(len(projects), mostCandidates)], ", ")
+	}
+	if root == "." {
+		root = "this folder"
+	}
+	var languages []string
+	for _, l := range all.Languages() {
+		if !l.Weak {
+			languages = append(languages, l.Name)
+		}
+	}
+	return fmt.Errorf("%s has no program: no Compose file, Dockerfile or Procfile, and no manifest of %s that git sees; %s",
+		root, strings.Join(languages, ", "), advice)
+}
