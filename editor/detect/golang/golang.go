@@ -144,13 +144,8 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 	}
 	build := detect.Stage{
 		From: fmt.Sprintf("golang:%s-%s", v.name(), v.debian()), Name: "build",
-		Fallback: []string{"golang-go", "ca-certificates", "gcc", "git", "libc6-dev"},
+		Fallback: []string{"golang-go", "gcc", "git", "libc6-dev"},
 		Steps: []detect.Step{
-			// The toolchains are modules too: go.dev/doc/toolchain, "Downloading toolchains". A module has no modes.
-			detect.Comment("Only the fallback needs this step, because Debian's Go is too old."),
-			detect.Run(
-				`[ -n "$GOLANG_VERSION" ] || { m=golang.org/toolchain@v0.0.1-go`+v.release()+`.linux-$(go env GOARCH)`,
-				"GOMODCACHE=/opt go mod download $m && chmod -R +x /opt/$m && ln -s /opt/$m/bin/go /usr/local/bin; }"),
 			detect.If(runsGo, detect.AsAppUser()), detect.If(!runsGo, detect.AsBuilder()),
 			detect.Env("GOTOOLCHAIN", "auto"),
 			detect.If(!vendored && len(w.requires) > 0, detect.CopyInPlace(w.manifests...), detect.Run("go mod download")),

@@ -126,23 +126,20 @@ func failAt(p *detect.Project, name string, err error) {
 	p.Fail(at, "go cannot read this: %v", err)
 }
 
-// version is a release 1.MINOR.PATCH of Go.
-type version struct{ minor, patch int }
+// version is the N of Go 1.N. If a project needs a newer patch than the image has, go downloads it.
+type version int
 
-// oldest is the first Go that can be had as a module; it builds all older modules. newest is the last known one.
-const oldest, usual, newest = 21, 26, 27
+// oldest is the first Go that can do so; it builds all older modules. newest is the last known one.
+const oldest, usual, newest version = 21, 26, 27
 
-// patches has the last known patch of each version.
-var patches = map[int]int{21: 13, 22: 12, 23: 12, 24: 13, 25: 14, 26: 7}
+// highestPatch is above the patches that Go has had.
+const highestPatch = 20
 
-func (v version) name() string { return fmt.Sprintf("1.%d", v.minor) }
-func (v version) release() string {
-	return fmt.Sprintf("1.%d.%d", v.minor, max(v.patch, patches[v.minor]))
-}
+func (v version) name() string { return fmt.Sprintf("1.%d", v) }
 
 // debian returns the release of both stages. That of the fallback is preferred, so that cgo finds its glibc in any mix.
 func (v version) debian() string {
-	if v.minor > newest {
+	if v > newest {
 		return "trixie"
 	}
 	return "bookworm"
@@ -163,20 +160,18 @@ func chooseVersion(p *detect.Project, w workspace) version {
 		all = append(all, declared{m[1], p.Find(goMod, strings.TrimSpace(m[0]))})
 	}
 	if len(all) == 0 {
-		return version{minor: usual}
+		return usual
 	}
-	chosen := version{minor: oldest}
+	chosen := oldest
 	for _, d := range all {
-		var v version
+		var minor, patch int
 		m := versionText.FindStringSubmatch(d.text)
 		if m != nil {
-			v.minor, _ = strconv.Atoi(m[2]) // too large a number becomes the largest one
-			v.patch, _ = strconv.Atoi(m[3]) // it may be missing
+			minor, _ = strconv.Atoi(m[2]) // too large a number becomes the largest one
+			patch, _ = strconv.Atoi(m[3]) // it may be missing
 		}
-		if m == nil || m[1] != "1" || v.minor > newest+2 || v.patch > 20 {
-			p.Fail(d.at, "Go %s does not exist; name a version such as 1.%d", strings.TrimPrefix(d.text, "go"), usual)
-		} else if v.minor > chosen.minor || v.minor == chosen.minor && v.patch > chosen.patch {
-			chosen = v
+		if chosen = max(chosen, version(minor)); m == nil || m[1] != "1" || chosen > newest+2 || patch > highestPatch {
+			p.Fail(d.at, "Go %s does not exist; name a version such as %s", strings.TrimPrefix(d.text, "go"), usual.name())
 		}
 	}
 	return chosen
