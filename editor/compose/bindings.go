@@ -31,7 +31,7 @@ func (c *conversion) setVariables(like *types.ServiceConfig) {
 	p := c.program
 	for _, name := range sortedKeys(p.Env) {
 		value := literal(p.Env[name])
-		if p.Env[name] == detect.Secret {
+		if strings.HasPrefix(p.Env[name], detect.Secret) {
 			p.secrets = append(p.secrets, name)
 		} else {
 			like.Environment[name] = new("${" + name + ":-" + value + "}")
@@ -52,7 +52,8 @@ func (c *conversion) shareSecrets() {
 				variable = owner.component + "_0_" + secret
 				s.variables = append(s.variables, owner.component+"."+secret)
 			}
-			s.Environment[secret] = new("${" + secret + ":-{{" + variable + "}}}")
+			rest := literal(strings.TrimPrefix(c.program.Env[secret], detect.Secret))
+			s.Environment[secret] = new("${" + secret + ":-{{" + variable + "}}" + rest + "}")
 		}
 		if owner == nil && s.copies > 0 {
 			owner = s

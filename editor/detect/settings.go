@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Secret is the value in Description.Env that stands for a random secret, which all processes share.
+// Secret at the start of a value in Description.Env stands for a random secret, which all processes share.
 const Secret = "{secret}"
 
 func (d *Description) setEnv(name, value string) {
