@@ -63,6 +63,7 @@ func (d *Description) NeedOneDatabase(p *Project, n Need, embedded bool) {
 	isSQL := func(n Need) bool { return n.Service.IsSQL() }
 	at := slices.IndexFunc(d.Needs, isSQL)
 	switch {
+	case p.Needs != nil: // the user has chosen
 	case !isSQL(n) || at < 0 && !embedded:
 		d.Need(n.Service, n.Driver, n.At)
 	case at < 0 || d.Needs[at].Service != n.Service:

@@ -175,7 +175,7 @@ func (p *Project) choose(languages []Language) (Language, error) {
 	var found []match
 	for _, l := range languages {
 		for _, pattern := range l.Manifests {
-			if chosen, _ := path.Match(pattern, p.Manifest); chosen && p.Has(p.Manifest) {
+			if chosen, _ := path.Match(pattern, p.Manifest); chosen && p.Has(p.Manifest) && p.Manifest != procfile {
 				return l, p.err
 			}
 		}

@@ -6,7 +6,10 @@ import (
 	"github.com/roboconf/workbench/editor/detect/golang"
 	"github.com/roboconf/workbench/editor/detect/java"
 	"github.com/roboconf/workbench/editor/detect/node"
+	"github.com/roboconf/workbench/editor/detect/php"
 	"github.com/roboconf/workbench/editor/detect/python"
+	"github.com/roboconf/workbench/editor/detect/ruby"
+	"github.com/roboconf/workbench/editor/detect/script"
 	"github.com/roboconf/workbench/editor/detect/static"
 )
 
@@ -14,24 +17,16 @@ import (
 // assets, and those without a manifest come last.
 func Languages() []detect.Language {
 	return []detect.Language{
-		// php
-
-		// ruby
-
+		php.Language,
+		ruby.Language,
 		python.Language,
-
 		golang.Language,
-
 		java.Language,
-
+		php.Pages,
 		node.Language,
-
-		// weak: php files
-
 		python.Scripts,
-
+		script.Language,
 		static.Language,
-
-		// weak: programs without a manifest
+		script.JavaScript,
 	}
 }

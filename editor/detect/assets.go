@@ -1,0 +1,35 @@
+package detect
+
+// Assets is how a project in another language installs the packages of Node that its pages need.
+type Assets struct {
+	// Setup installs Debian's Node and the package manager, as root.
+	Setup Step
+	// Install installs the packages, before the source is copied.
+	Install Step
+	// Build is the line that runs the script build; "" if there is none.
+	Build string
+}
+
+// Assets reads package.json. Without dependencies in it, the result is empty.
+func (p *Project) Assets() Assets {
+	var manifest struct{ Dependencies, DevDependencies, Scripts map[string]string }
+	if !p.JSON("package.json", &manifest) || len(manifest.Dependencies)+len(manifest.DevDependencies) == 0 {
+		return Assets{}
+	}
+	manager, install, files := "npm", "npm install", p.Glob("package.json", ".npmrc")
+	lock := p.First("yarn.lock", "pnpm-lock.yaml", "package-lock.json")
+	switch lock {
+	case "yarn.lock":
+		manager, install, files = "yarn", "yarn install", append(files, p.Glob(".yarnrc*", ".yarn/releases/*")...)
+	case "pnpm-lock.yaml":
+		manager, install = "pnpm@9", "pnpm install"
+	}
+	a := Assets{
+		Setup:   Steps(Apt("nodejs", "npm"), If(manager != "npm", Run("npm install --global "+manager))),
+		Install: Steps(CopyInPlace(append(files, p.Glob(lock)...)...), Run(install)),
+	}
+	if manifest.Scripts["build"] != "" {
+		a.Build = "npm run build"
+	}
+	return a
+}

@@ -1,0 +1,178 @@
+// Package php describes projects in PHP, which Apache serves.
+package php
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// Language recognises composer.json.
+var Language = detect.Language{
+	Name: "PHP", Manifests: []string{manifestFile}, Describe: describe,
+	Programs: []string{"php", "heroku-php-apache2", "heroku-php-nginx"},
+}
+
+// Pages recognises an index.php without composer.json.
+var Pages = detect.Language{
+	Name: Language.Name, Programs: Language.Programs, Weak: true, Describe: describe,
+	Manifests: []string{"public/index.php", "web/index.php", "public_html/index.php", "htdocs/index.php", "www/index.php", "index.php"},
+}
+
+// roots are the usual document roots, in the order in which they are tried.
+var roots = []string{"public", "web", "webroot", "public_html", "htdocs", "www", "html", "."}
+
+const apacheConfig, apache = "/etc/apache2/app.conf", "apache2 -f " + apacheConfig + " -D FOREGROUND"
+
+// framework is what a framework adds to the image.
+type framework struct {
+	env   []string
+	build []string
+}
+
+func describe(p *detect.Project) *detect.Description {
+	c := readComposer(p)
+	version := c.chooseVersion(p)
+	d := &detect.Description{Summary: []string{"PHP " + version}, Installs: true}
+	if p.Has(manifestFile) {
+		d.Summary = append(d.Summary, "Composer")
+	}
+	var f framework
+	switch {
+	case p.Has("artisan") && c.requires("laravel/framework"):
+		f = describeLaravel(p, d)
+	case p.Has("bin/console") && c.requires("symfony/framework-bundle"):
+		f = describeSymfony(p, c, d)
+	}
+	wanted := findExtensions(p, c, d)
+	root, serves := documentRoot(p)
+	if serves {
+		d.Start = apache
+	}
+	assets := p.Assets()
+	if assets.Build == "" {
+		assets = detect.Assets{}
+	}
+	setup, fallback := installExtensions(p, wanted, version, p.Has(manifestFile))
+	onlyApache := serves && !slices.ContainsFunc(p.Commands(), func(line string) bool { return line != apache })
+	d.Stages = []detect.Stage{{From: "php:" + version + "-apache", Fallback: fallback, Steps: []detect.Step{
+		setup, assets.Setup, detect.If(serves, configureApache(p, root)),
+		// The image has SIGWINCH, with which Apache finishes its requests. Other programs ignore it.
+		detect.If(onlyApache, detect.StopSignal("SIGWINCH")), detect.If(!onlyApache, detect.StopSignal("SIGTERM")),
+		detect.AsAppUser(), detect.Env(f.env...), c.install(p, assets.Install), detect.Run(append(f.build, assets.Build)...),
+	}}}
+	return d
+}
+
+// herokuServer matches the command of Heroku's buildpack, with its options and its folder.
+var herokuServer = regexp.MustCompile(`(?:\$\(composer config bin-dir\)/|[\w./]*/)?heroku-php-(apache2|nginx)((?: +-\w +\S+)*)(?: +([^\s;&|]+))?`)
+
+// documentRoot returns the folder that Apache serves. In the Procfile, it replaces Heroku's command by Apache's.
+func documentRoot(p *detect.Project) (root string, serves bool) {
+	line := p.Processes[detect.WebProcess]
+	if m := herokuServer.FindStringSubmatch(line); m != nil {
+		at := p.Find("Procfile", m[0])
+		if m[1] != "apache2" || m[2] != "" {
+			p.Note(at, "Apache serves the folder, without the files that this line names; its settings are in the Dockerfile")
+		}
+		if root = path.Clean(strings.Trim(m[3], `"'`)); root != "." && !p.HasDir(root) {
+			p.Fail(at, "the folder %s does not exist, or git ignores it", root)
+		}
+		p.Processes[detect.WebProcess] = strings.Replace(line, m[0], apache, 1)
+		return root, true
+	}
+	for _, root := range roots {
+		if p.Has(path.Join(root, "index.php")) {
+			return root, true
+		}
+	}
+	return "", false
+}
+
+// configureApache writes settings that need no root, and that are the same for the image and for Debian.
+func configureApache(p *detect.Project, root string) detect.Step {
+	lines := []string{
+		"Include mods-enabled/*.load", "Include mods-enabled/*.conf", "Listen ${PORT}", "ServerName localhost",
+		"DefaultRuntimeDir /tmp", "PidFile /tmp/apache2.pid", `ErrorLog "|/bin/cat"`, "TransferLog |/bin/cat",
+		"php_value variables_order EGPCS", "php_flag display_errors off", "php_flag log_errors on",
+		`DocumentRoot "` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(path.Join(detect.AppDir, root)) + `"`,
+		"<Directory " + detect.AppDir + ">", "AllowOverride All", "CGIPassAuth On",
+	}
+	if root != "." && !p.Has(path.Join(root, ".htaccess")) {
+		lines = append(lines, "FallbackResource /index.php")
+	}
+	lines = append(lines, "</Directory>", `<FilesMatch \.php$>`, "SetHandler application/x-httpd-php", "</FilesMatch>",
+		`RedirectMatch 404 /\.(?!well-known/)`)
+	if root == "." {
+		lines = append(lines, `RedirectMatch 404 ^/(vendor/.*\.php|composer\.(json|lock)|Procfile)|\.(db|sqlite3?)$`)
+	}
+	return detect.Steps(detect.Run("a2enmod headers rewrite"), detect.WriteFile(apacheConfig, lines...))
+}
+
+var (
+	laravelDatabase = regexp.MustCompile(`(?m)^DB_CONNECTION=["']?(\w+)|env\('DB_CONNECTION', *'(\w+)'`)
+	laravelRedis    = regexp.MustCompile(`(?m)^(CACHE_STORE|CACHE_DRIVER|QUEUE_CONNECTION|SESSION_DRIVER)=["']?redis`)
+	symfonyDatabase = regexp.MustCompile(`(?m)^DATABASE_URL=["']?(\w+)(?:.*%kernel\.project_dir%/([\w/-]+)/)?`)
+	// schemes has the services by the names that the frameworks and PDO have for them.
+	schemes = map[string]detect.Service{
+		"pgsql": detect.PostgreSQL, "postgres": detect.PostgreSQL, "postgresql": detect.PostgreSQL,
+		"mysql": detect.MariaDB, "mariadb": detect.MariaDB,
+	}
+)
+
+func describeLaravel(p *detect.Project, d *detect.Description) framework {
+	d.Summary, d.Release = append(d.Summary, "Laravel"), "php artisan migrate --force"
+	// The key must have 32 bytes, and a secret has 26.
+	d.Env, d.Data = map[string]string{"APP_KEY": detect.Secret + "000000"}, []string{"storage/app/"}
+	f := framework{
+		env:   []string{"APP_ENV", "production", "LOG_CHANNEL", "stderr"},
+		build: []string{"php artisan storage:link"},
+	}
+	for _, name := range []string{".env.example", "config/database.php"} {
+		if m := laravelDatabase.FindStringSubmatch(p.Code(name)); m != nil {
+			if service, known := schemes[m[1]+m[2]]; known {
+				d.Need(service, m[1]+m[2], p.Find(name, m[0]))
+			} else {
+				d.Data, f.build = append(d.Data, "database/database.sqlite"), append(f.build, "touch database/database.sqlite")
+			}
+			break
+		}
+	}
+	redis := map[string]string{"REDIS_URL": "{url}"}
+	for _, m := range laravelRedis.FindAllStringSubmatch(p.Code(".env.example"), -1) {
+		d.Need(detect.Redis, "redis", p.Find(".env.example", m[0]))
+		redis[m[1]] = "redis"
+	}
+	parts := map[string]string{
+		"DB_HOST": "{host}", "DB_PORT": "{port}", "DB_DATABASE": "{database}", "DB_USERNAME": "{user}", "DB_PASSWORD": "{password}",
+	}
+	d.Variables = map[detect.Service]map[string]string{detect.PostgreSQL: parts, detect.MariaDB: maps.Clone(parts), detect.Redis: redis}
+	d.Variables[detect.PostgreSQL]["DB_CONNECTION"], d.Variables[detect.MariaDB]["DB_CONNECTION"] = "pgsql", "mysql"
+	return f
+}
+
+func describeSymfony(p *detect.Project, c composer, d *detect.Description) framework {
+	d.Summary, d.Env = append(d.Summary, "Symfony"), map[string]string{"APP_SECRET": detect.Secret}
+	if c.requires("doctrine/doctrine-migrations-bundle") {
+		d.Release = "php bin/console doctrine:migrations:migrate --no-interaction --allow-no-migration"
+	}
+	if m := symfonyDatabase.FindStringSubmatch(p.Code(".env")); m != nil {
+		if service, known := schemes[m[1]]; known {
+			d.Need(service, m[1], p.Find(".env", m[0]))
+		} else if m[2] != "" {
+			d.Data = append(d.Data, m[2]+"/")
+		}
+	}
+	f := framework{env: []string{"APP_ENV", "prod"}}
+	if !p.Has(".env") { // its runtime refuses to start without that file
+		f.env = append(f.env, "APP_RUNTIME_OPTIONS", `{"disable_dotenv":true}`)
+	}
+	if p.Has("importmap.php") {
+		f.build = []string{"php bin/console asset-map:compile"}
+	}
+	return f
+}

@@ -1,0 +1,12 @@
+package php_test
+
+import (
+	"testing"
+
+	"github.com/roboconf/workbench/editor/detect/detecttest"
+	"github.com/roboconf/workbench/editor/detect/php"
+)
+
+func TestProjects(t *testing.T) { detecttest.Run(t, php.Language, php.Pages) }
+
+func FuzzProjects(f *testing.F) { detecttest.Fuzz(f, php.Language, php.Pages) }

@@ -1,0 +1,161 @@
+package ruby
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/Masterminds/semver/v3"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+const gemfile, lockfile = "Gemfile", "Gemfile.lock"
+
+// bundle is what the Gemfile and its lock say. The Gemfile is a program, so it is read by patterns.
+type bundle struct {
+	// direct has the gems that the Gemfile names outside of the groups for development.
+	direct map[string]detect.Place
+	// locked has the versions of all gems.
+	locked map[string]string
+}
+
+var (
+	gemLine     = regexp.MustCompile(`^\s*gem[\s(]+["']([\w.-]+)["']`)
+	development = regexp.MustCompile(`\bgroups?\b[\s(:=>\[]+((:|["'])(development|test)["']?[\s,]*)+(\)|\]|do\b|$|,?\s*\w+:)`)
+	lockedGem   = regexp.MustCompile(`(?m)^    ([\w.-]+) \(([^)]+)\)$`)
+)
+
+func readBundle(p *detect.Project) bundle {
+	p.WarnUnlessUTF8(gemfile, "Bundler")
+	b := bundle{map[string]detect.Place{}, map[string]string{}}
+	var end string // the line that ends a group for development
+	for n, line := range strings.Split(p.Text(gemfile), "\n") {
+		line, _, _ = strings.Cut(line, "#")
+		line = strings.TrimRight(line, " \t")
+		m := gemLine.FindStringSubmatch(line)
+		switch {
+		case end != "":
+			if line == end {
+				end = ""
+			}
+		case m == nil && development.MatchString(line):
+			end = line[:len(line)-len(strings.TrimLeft(line, " \t"))] + "end"
+		case m != nil && !development.MatchString(line):
+			b.direct[m[1]] = detect.Place{File: gemfile, Line: n + 1}
+		}
+	}
+	for _, m := range lockedGem.FindAllStringSubmatch(p.Text(lockfile), -1) {
+		b.locked[m[1]] = m[2]
+	}
+	if strings.Contains(p.Text(lockfile), "\n<<<<<<<") {
+		p.Fail(p.Find(lockfile, "<<<<<<<"), "it has a conflict of a merge; run bundle install, and commit it")
+	}
+	return b
+}
+
+// has reports whether one of some gems is installed, also for another one.
+func (b bundle) has(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return b.names(name) || b.locked[name] != "" })
+}
+
+// names reports whether the program itself asks for a gem.
+func (b bundle) names(gem string) bool { return b.direct[gem].File != "" }
+
+// versions are in the order in which a range gets them. 4.1 and 4.2 are expected.
+var versions = []string{"3.4", "4.0", "3.3", "3.2", "3.1", "3.0", "2.7", "2.6", "2.5", "2.4", "2.3", "4.1", "4.2"}
+
+var (
+	rubyLine    = regexp.MustCompile(`(?m)^[ \t]*ruby[ \t(]+((?:["'][^"'\n]*["'][ \t,]*)+)`)
+	rubyFile    = regexp.MustCompile(`(?m)^[ \t]*ruby\b.*\.(ruby-version|tool-versions)`)
+	lockedRuby  = regexp.MustCompile(`RUBY VERSION\n +ruby (\S+)`)
+	pessimistic = regexp.MustCompile(`~>\s*(\d+\.\d+)\s*(,|$)`)
+)
+
+// chooseVersion returns the tag of Ruby. Bundler refuses any version that the Gemfile does not allow, so that decides,
+// and the other files choose within it.
+func chooseVersion(p *detect.Project) string {
+	text, at := p.Declared([]string{".ruby-version"}, "ruby")
+	if m := lockedRuby.FindStringSubmatch(p.Text(lockfile)); m != nil && (text == "" || text == "latest") {
+		text, at = m[1], p.Find(lockfile, "RUBY VERSION")
+	}
+	text = strings.TrimPrefix(text, "ruby-")
+	preferred := detect.MinorRange(text)
+	if text != "" && text != "latest" && (preferred == nil || text[0] > '9' || detect.ChooseVersion(versions, preferred) == "") {
+		p.Fail(at, "there is no image of Ruby %s; name a version such as %s", text, versions[0])
+	}
+	wanted := "*"
+	if m := rubyLine.FindStringSubmatch(p.Text(gemfile)); m != nil {
+		wanted, at = strings.Trim(strings.NewReplacer(`"`, "", "'", "").Replace(m[1]), " \t,"), p.Find(gemfile, m[0])
+	} else if rubyFile.MatchString(p.Text(gemfile)) && text != "" {
+		wanted = text
+	}
+	// For Bundler, ~> 3.2 allows 3.4 (guides.rubygems.org/patterns, "Pessimistic version constraint").
+	var tag string
+	if allowed, err := semver.NewConstraint(pessimistic.ReplaceAllString(wanted, "^$1$2")); err == nil {
+		if preferred != nil {
+			tag = detect.ChooseVersion(versions, allowed, preferred)
+		}
+		if tag == "" {
+			tag = detect.ChooseVersion(versions, allowed)
+		}
+	}
+	if tag == "" {
+		p.Fail(at, "there is no image of Ruby %s; name a version such as %s", wanted, versions[0])
+	}
+	return tag
+}
+
+// libraries has the packages of Debian that a gem needs to be compiled, and to run.
+var libraries = []struct{ gem, build, run string }{
+	{"pg", "libpq-dev", "libpq5"},
+	{"mysql2", "default-libmysqlclient-dev", "libmariadb3"},
+	{"trilogy", "libssl-dev", ""},
+	{"puma", "libssl-dev", ""},
+	{"sqlite3", "libsqlite3-dev", "libsqlite3-0"},
+	{"ffi", "libffi-dev", ""},
+	{"nokogiri", "zlib1g-dev", ""},
+	{"ruby-vips", "", "libvips"},
+	{"mini_magick", "", "imagemagick"},
+	{"rmagick", "libmagickwand-dev", "imagemagick"},
+	{"ethon", "", "libcurl4"},
+	{"curb", "libcurl4-openssl-dev", "libcurl4"},
+}
+
+// packages returns the packages of Debian for the build, and for the image.
+func (b bundle) packages(p *detect.Project) (build, run []string) {
+	build = []string{"build-essential", "git", "libyaml-dev", "pkg-config"}
+	for _, l := range libraries {
+		if b.has(l.gem) {
+			build, run = append(build, strings.Fields(l.build)...), append(run, strings.Fields(l.run)...)
+		}
+	}
+	if b.has("execjs") && !b.has("mini_racer") { // it looks for a runtime whenever it is loaded
+		run = append(run, "nodejs")
+	}
+	if isRails(p) {
+		run = append(run, "tzdata")
+	}
+	return build, run
+}
+
+// readsFiles matches a Gemfile that needs other files of the project.
+var readsFiles = regexp.MustCompile(`(?m)^[^#\n]*(\b(gemspec|eval_gemfile|require_relative|path)\b|\b(File|Dir)[.\[])`)
+
+// install returns the steps that install the gems and copy the source.
+func install(p *detect.Project, between detect.Step) detect.Step {
+	if !p.Has(lockfile) {
+		p.Note(detect.Place{File: gemfile}, "%s is missing, so the gems are not pinned; run bundle install, and commit it", lockfile)
+	}
+	if at := p.Find(gemfile, "ENV["); at.Line > 0 {
+		p.Note(at, "variables choose the gems, and the build has none; if you set one, also add it as ENV to the Dockerfile")
+	}
+	if readsFiles.MatchString(p.Text(gemfile)) || strings.Contains("\n"+p.Text(lockfile), "\nPATH\n") {
+		return detect.Steps(between, detect.Copy(".", "."), detect.Run("bundle install"))
+	}
+	return detect.Steps(
+		detect.CopyInPlace(p.Glob(gemfile, lockfile, ".ruby-version", ".tool-versions")...),
+		detect.If(p.HasDir("vendor/cache"), detect.Copy("vendor/cache", "vendor/cache")),
+		detect.Comment("Bundler may add this platform to the lock, so its copy is kept."),
+		detect.Run("bundle install", "cp Gemfile.lock ~"), between, detect.Copy(".", "."), detect.Run("cp ~/Gemfile.lock ."))
+}

@@ -1,0 +1,68 @@
+package ruby
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+const application, production = "config/application.rb", "config/environments/production.rb"
+
+func isRails(p *detect.Project) bool {
+	return strings.Contains(p.Code(application), "Rails::Application")
+}
+
+// enabled returns the line that sets an option of Rails to true; no line if there is none.
+func enabled(p *detect.Project, option string) (at detect.Place, found bool) {
+	pattern := regexp.MustCompile(`(?m)^[ \t]*config\.` + option + `[ \t]*=[ \t]*true`)
+	for _, name := range []string{production, application} {
+		if text := p.Code(name); pattern.MatchString(text) {
+			return detect.Place{File: name, Line: 1 + strings.Count(text[:pattern.FindStringIndex(text)[0]], "\n")}, true
+		}
+	}
+	return detect.Place{}, false
+}
+
+// describeRails fills a description, and returns what compiles the assets. Rails is called through Bundler, because
+// bin/rails often lacks its mode.
+func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets detect.Assets, compile detect.Step) {
+	d.Summary, d.Start = append(d.Summary, "Rails"), "bundle exec rails server -b 0.0.0.0 -p $PORT"
+	d.Env = map[string]string{"SECRET_KEY_BASE": detect.Secret}
+	if major, _, _ := strings.Cut(b.locked["railties"], "."); p.HasDir("db") || p.Has(databases) {
+		// db:prepare came with Rails 6. It loads the schema and the seeds into a new database.
+		if d.Release = "bundle exec rake db:prepare"; len(major) == 1 && major < "6" {
+			d.Release = "bundle exec rake db:migrate"
+		}
+	}
+	if p.Has("config/storage.yml") || strings.Contains(p.Code(databases), "storage/") {
+		d.Data = append(d.Data, "storage/")
+	}
+	checkSettings(p, b)
+	var precompile string
+	if _, isAPI := enabled(p, "api_only"); !isAPI && b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
+		assets, precompile = p.Assets(), "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
+	}
+	return assets, detect.Run("mkdir -p log tmp/pids", precompile)
+}
+
+// checkSettings adds findings for the settings that expect more than a lab has.
+func checkSettings(p *detect.Project, b bundle) {
+	const fix = `make it depend on a variable, such as: ENV["HTTPS"].present?`
+	if at, assumes := enabled(p, "assume_ssl"); assumes {
+		p.Note(at, "Rails takes each request for HTTPS, so over HTTP its forms and redirects fail; "+fix)
+	} else if at, forces := enabled(p, "force_ssl"); forces {
+		p.Warn(at, "Rails redirects each request to HTTPS, which a lab does not serve; "+fix)
+	}
+	const key = "give the program RAILS_MASTER_KEY, in a lab by a line in .env"
+	if at, requires := enabled(p, "require_master_key"); requires {
+		p.Warn(at, "Rails does not start or compile its assets without its key; remove this line, and "+key)
+	} else if name := p.First("config/credentials/production.yml.enc", "config/credentials.yml.enc"); name != "" {
+		p.Note(detect.Place{File: name}, "these credentials are empty without their key; if they are used, "+key)
+	}
+	for _, worker := range [][2]string{{"sidekiq", "sidekiq"}, {"solid_queue", "rake solid_queue:start"}, {"good_job", "good_job start"}} {
+		if b.names(worker[0]) && len(p.Processes) == 0 {
+			p.Note(b.direct[worker[0]], "nothing runs the jobs; for that, write a Procfile with web and the line: worker: bundle exec %s", worker[1])
+		}
+	}
+}
