@@ -34,10 +34,11 @@ const labelFallback = "rbc.fallback"
 
 // PrepareFallback makes the image of a fallback unless the engine has it. It returns its name, and what it has.
 func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
-	base, packages := Base(), slices.Compact(slices.Sorted(slices.Values(append([]string{"ca-certificates"}, f.Packages...))))
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, packages, f.Script, f.Env))
+	base := Base()
+	i := base.With(append([]string{"ca-certificates"}, f.Packages...))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, i.Packages, f.Script, f.Env))
 	first := strings.ReplaceAll(cmp.Or(f.runtime(), "debian"), "+", "x")
-	i := Image{Tag: fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4]), Packages: packages, On: &base, fallback: &f}
+	i.Tag, i.fallback = fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4]), &f
 	if _, err := e.Prepare(ctx, i, progress); err != nil {
 		return "", "", err
 	}
@@ -60,8 +61,8 @@ const usualCertificates = `if [ -d /usr/share/ca-certificates/mozilla ]; then
 fi
 `
 
-// finishFallback runs the script of a fallback, and returns the Dockerfile instructions of its image. They have no label
-// of a machine's image, because the images that are built on it inherit labels.
+// finishFallback runs the script of a fallback, and returns the Dockerfile instructions of its image. They have no
+// label of a machine's image, because the images that are built on it inherit labels.
 func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progress Progress) ([]string, error) {
 	const dir = scratch + "/files"
 	contents, err := f.Files(dir)
@@ -83,9 +84,8 @@ func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progres
 	} else if err != nil {
 		return nil, err
 	}
-	changes := []string{
-		"ENV PATH=" + usualPath, `CMD ["/bin/bash"]`, "LABEL " + labelFallback + "=" + strconv.Quote(lines[len(lines)-1]),
-	}
+	has := strconv.Quote(lines[len(lines)-1])
+	changes := []string{"ENV PATH=" + usualPath, `CMD ["/bin/bash"]`, "LABEL " + labelFallback + "=" + has}
 	for _, item := range f.Env {
 		changes = append(changes, "ENV "+item)
 	}

@@ -17,7 +17,8 @@ func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *
 	words, home := []string{q.Program, "build", "--progress=plain", "--name=" + tag}, "https://railpack.com"
 	last := q.Context
 	if q.Program == image.BuilderPack {
-		words, home, last = []string{q.Program, "build", "--no-color", "--path=" + q.Context}, "https://buildpacks.io", tag
+		words, home = []string{q.Program, "build", "--no-color", "--path=" + q.Context}, "https://buildpacks.io"
+		last = tag
 		if q.Network != "" {
 			words = append(words, "--network="+q.Network)
 		}
@@ -30,7 +31,8 @@ func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *
 	}
 	err := runBuilder(ctx, append(words, last), []string{"DOCKER_HOST=" + b.host, "DOCKER_CONTEXT="}, log)
 	if errors.Is(err, exec.ErrNotFound) {
-		return fmt.Errorf("the program %s is not in PATH; install it (%s), or remove %s", q.Program, home, image.KeyBuildBuilder)
+		return fmt.Errorf("the program %s is not in PATH; install it (%s), or remove %s",
+			q.Program, home, image.KeyBuildBuilder)
 	}
 	if failed, is := errors.AsType[*BuildError](err); is {
 		failed.Line, failed.Reason = 0, q.Program+" failed"

@@ -116,7 +116,8 @@ func (e *Engine) Find(ctx context.Context, name, platform string) (string, error
 	if err != nil && !absent(err) {
 		return "", fmt.Errorf("look for the image %s: %w", name, err)
 	}
-	if wanted := platformList(platform); wanted != nil && !slices.Contains([]string{"", found.Architecture}, wanted[0].Architecture) {
+	wanted := platformList(platform)
+	if wanted != nil && wanted[0].Architecture != "" && wanted[0].Architecture != found.Architecture {
 		return "", nil
 	}
 	return found.ID, nil

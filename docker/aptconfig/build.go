@@ -15,9 +15,9 @@ const (
 	SameRelease = "same.conf"
 )
 
-// ForBuild returns the settings for a step of a Dockerfile, which change only how apt downloads. Repositories with other
-// suites than those of the release are left out, so that the step installs the same packages on each host. certificates
-// is the file with the authorities in the container.
+// ForBuild returns the settings for a step of a Dockerfile, which change only how apt downloads. Repositories with
+// other suites than those of the release are left out, so that the step installs the same packages on each host.
+// certificates is the file with the authorities in the container.
 func (w *Config) ForBuild(certificates string) *Config {
 	c := &Config{Release: w.Release, Env: w.Env, files: map[string]string{}}
 	maps.Copy(c.files, w.files)

@@ -1,4 +1,4 @@
-// Package dockerfile reads what a Dockerfile takes from its build context, and edits a copy of it for a build.
+// Package dockerfile works on the text of a Dockerfile: what it takes from its context, its bases, edits for one build.
 //
 // It follows the Dockerfile reference, as far as messages need it. The builder alone decides what is valid.
 package dockerfile

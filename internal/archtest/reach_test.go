@@ -80,7 +80,7 @@ var mayReach = []importRule{
 		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
 		editor/workspace internal/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
-		docs/reference
+		docs/reference github.com/pelletier/go-toml/v2
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
 		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
@@ -263,7 +263,7 @@ var mayReach = []importRule{
 		runtime/broker runtime/broker/... internal/wait github.com/rabbitmq/amqp091-go`},
 	{"runtime/build", "it runs for the user before a plan; it knows no deployment", platformTypes + engine + yaml + `
 		docker/... runtime/plugin/program runtime/build/... github.com/pelletier/go-toml/v2 software.sslmate.com/...
-		golang.org/x/crypto`},
+		golang.org/x/crypto internal/gitfiles`},
 	{"runtime/build/mirrors", "it reads the settings of the user, and knows no builder", `
 		docker/aptconfig internal/shellword model/textfile github.com/pelletier/go-toml/v2 software.sslmate.com/...
 		golang.org/x/crypto`},

@@ -40,13 +40,13 @@ func (j *job) chooseBases(ctx context.Context) error {
 		}
 		name, has, err := j.prepareFallback(ctx, b)
 		if err != nil {
-			return &docker.BuildError{
-				Line: b.Line, Reason: fmt.Sprintf("no registry answers for %s, and its fallback failed: %v", b.Image, err),
-			}
+			reason := fmt.Sprintf("no registry answers for %s, and its fallback failed: %v", b.Image, err)
+			return &docker.BuildError{Line: b.Line, Reason: reason}
 		}
 		replaced[b.Line] = name
-		j.notes = append(j.notes, fmt.Sprintf("%s is built on %s in place of %s, because no registry answers", j.label, has, b.Image))
-		j.hints = append(j.hints, fmt.Sprintf("the build ran on the fallback, %s, because no registry answers for %s", has, b.Image))
+		what := fmt.Sprintf("%s in place of %s, because no registry answers", has, b.Image)
+		j.notes = append(j.notes, j.label+" is built on "+what)
+		j.hints = append(j.hints, "the build ran on the fallback, "+what)
 	}
 	j.Text = dockerfile.WithBases(j.Text, replaced)
 	return nil
@@ -70,8 +70,8 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 	if err == nil || ctx.Err() != nil {
 		return err == nil, err
 	} else if docker.RegistryRefused(err) {
-		return false, &docker.BuildError{Line: b.Line, Output: []string{err.Error()}, Reason: fmt.Sprintf(
-			"the registry does not have the base image %s, or refuses it; check its version, and docker login", b.Image)}
+		reason := "the registry does not have the base image %s, or refuses it; check its version, and docker login"
+		return false, &docker.BuildError{Line: b.Line, Reason: fmt.Sprintf(reason, b.Image), Output: []string{err.Error()}}
 	}
 	j.progress(err.Error())
 	if err := os.MkdirAll(filepath.Dir(mark), 0o700); err != nil {

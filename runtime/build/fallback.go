@@ -37,7 +37,8 @@ func fallbackFor(b dockerfile.Base) docker.Fallback {
 		}
 		f.Packages = append([]string{"golang-go"}, f.Packages...)
 		f.Script += fmt.Sprintf(goScript, release)
-		f.Env = append(f.Env, "GOPATH=/go", "PATH=/go/bin:/usr/local/go/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+		f.Env = append(f.Env, "GOPATH=/go",
+			"PATH=/go/bin:/usr/local/go/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 	}
 	f.Script += lastScript
 	return f

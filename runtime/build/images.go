@@ -95,8 +95,8 @@ func (c *component) readOptions() {
 	if builder != image.BuilderDockerfile {
 		c.build.Program, c.options = builder, options{git: true}
 		for _, key := range slices.Sorted(maps.Keys(c.spec.Values)) {
-			if key == image.KeyTarget || strings.HasPrefix(key, image.KeyBuildSecret) || strings.HasPrefix(key, image.KeyBuildContext) ||
-				key == image.KeyBuildNetwork && builder == image.BuilderRailpack {
+			if key == image.KeyTarget || key == image.KeyBuildNetwork && builder == image.BuilderRailpack ||
+				strings.HasPrefix(key, image.KeyBuildSecret) || strings.HasPrefix(key, image.KeyBuildContext) {
 				c.fail(key, "%s cannot use this key; remove it", builder)
 			}
 		}

@@ -170,8 +170,8 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 		b.Replace = append(b.Replace, credential, "***")
 	}
 	if j.engine.IsClassic(ctx) {
-		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no secrets; " +
-			"install the docker command with buildx")
+		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no " +
+			"secrets; install the docker command with buildx")
 		b.Text, b.Args = dockerfile.WithoutCacheMounts(b.Text), s.Proxy // no history has these ("Build variables")
 		maps.Copy(b.Args, j.Args)
 		return nil

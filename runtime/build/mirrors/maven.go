@@ -100,7 +100,9 @@ func (s *Settings) readMaven(project string) {
 	for n, p := range m.Profiles {
 		m.Profiles[n].Repositories, m.Profiles[n].Plugins = served(p.Repositories), served(p.Plugins)
 	}
-	m.Servers = slices.DeleteFunc(m.Servers, func(v mavenServer) bool { return !slices.Contains(ids, strings.TrimSpace(v.ID)) })
+	m.Servers = slices.DeleteFunc(m.Servers, func(v mavenServer) bool {
+		return !slices.Contains(ids, strings.TrimSpace(v.ID))
+	})
 	m.Proxies = s.mavenProxies(m.Proxies)
 	s.deriveFromMaven(m)
 	if len(m.Mirrors)+len(m.Proxies)+len(m.Servers)+len(m.Profiles) == 0 {
@@ -116,7 +118,7 @@ func (s *Settings) readMaven(project string) {
 	s.lines = append(s.lines, mavenLines)
 }
 
-// mavenLines move the home folder for Maven and its wrapper, but not their downloads. MAVEN_ARGS is only read since 3.9.
+// mavenLines move the home folder for Maven and its wrapper, but not their downloads. MAVEN_ARGS needs 3.9.
 const mavenLines = `export MAVEN_USER_HOME="${MAVEN_USER_HOME:-${HOME-}/.m2}"
 export MAVEN_OPTS="-Duser.home=` + memory + `/maven -Dmaven.repo.local=${HOME-}/.m2/repository ${MAVEN_OPTS-}"`
 
@@ -159,8 +161,8 @@ func (s *Settings) deriveFromMaven(m mavenSettings) {
 				cmp.Or(strings.TrimSpace(p.Port), "8080"))
 			script += fmt.Sprintf("System.setProperty('%s.nonProxyHosts', %s)\n", scheme, quote(p.Except))
 			if p.Username != "" {
-				script += fmt.Sprintf("System.setProperty('%[1]s.proxyUser', %s)\nSystem.setProperty('%[1]s.proxyPassword', %[3]s)\n",
-					scheme, quote(p.Username), quote(p.Password))
+				script += fmt.Sprintf("System.setProperty('%s.proxyUser', %s)\n", scheme, quote(p.Username))
+				script += fmt.Sprintf("System.setProperty('%s.proxyPassword', %s)\n", scheme, quote(p.Password))
 			}
 		}
 		s.set("GRADLE_OPTS", options[1:])

@@ -1,8 +1,8 @@
-// Package mirrors collects the mirrors, proxies, credentials and certificates with which the user's tools download
-// packages, and writes them as a few files for a step of a build.
+// Package mirrors turns the settings with which the user's tools download packages into files for a step of a build.
 //
-// One of the files is a script that the shell of the step reads. It exports variables, and writes the files of the tools
-// into memory. Settings about anything else, such as paths of this host, are left out.
+// Those are mirrors, proxies, credentials and certificates. One of the files is a script that the shell of the step
+// reads. It exports variables, and writes the files of the tools into memory. Settings about anything else, such as
+// paths of this host, are left out.
 package mirrors
 
 import (
@@ -192,7 +192,7 @@ func (s *Settings) credential(value string) string {
 	return value
 }
 
-// addresses notes the credentials in URLs, and whether a build can reach them. It returns those that are URLs of servers.
+// addresses notes the credentials in URLs, and whether a build can reach them. It returns those of servers.
 func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 	for _, text := range texts {
 		u, err := url.Parse(text)

@@ -35,7 +35,10 @@ func TestWhatABuildGets(t *testing.T) {
 		env                       []string
 		has, lacks, masked, local []string
 	}{
-		"nothing": {env: []string{"AWS_SECRET=x", "PIP_FIND_LINKS=/wheels", "PIP_NO_INDEX=1", "GOPROXY=off"}, lacks: []string{"export"}},
+		"nothing": {
+			env:   []string{"AWS_SECRET=x", "PIP_FIND_LINKS=/wheels", "PIP_NO_INDEX=1", "GOPROXY=off"},
+			lacks: []string{"export"},
+		},
 		"proxy": {
 			env: []string{"HTTPS_PROXY=ann:p%40ss@localhost:3128", "no_proxy=.corp"},
 			has: []string{
@@ -49,7 +52,8 @@ func TestWhatABuildGets(t *testing.T) {
 				"etc/pip.conf": "[global]\nindex-url = https://old/\ntimeout = 60\ntarget = /host\n",
 				".config/pip/pip.conf": "\ufeff[global]\r\nindex_url: https://ann:secret@pypi.corp/simple\r\n" +
 					"extra-index-url =\r\n  https://a/\r\n  # no\r\n  file:///host\r\n[freeze]\r\nretries = 77\r\n",
-				".netrc": "machine github.com login x password private\nmachine a\n login bob\n password word\ndefault login y password private",
+				".netrc": "machine github.com login x password private\n" +
+					"machine a\n login bob\n password word\ndefault login y password private",
 			},
 			env: []string{"PIP_TIMEOUT=5", "POETRY_PYPI_TOKEN_PYPI=private", "POETRY_HTTP_BASIC_A_PASSWORD=poem"},
 			has: []string{

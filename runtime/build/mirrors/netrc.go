@@ -16,7 +16,8 @@ func (s *Settings) readNetrc() {
 	var text strings.Builder
 	for _, l := range append(s.logins, parseNetrc(s.text(cmp.Or(s.env["NETRC"], s.home(".netrc"))))...) {
 		// Go reads no quotes. A URL still has such a password.
-		if slices.Contains(s.hosts, l.machine) && l.name != "" && l.password != "" && !strings.ContainsAny(l.name+l.password, " \t\n") {
+		plain := l.name != "" && l.password != "" && !strings.ContainsAny(l.name+l.password, " \t\n")
+		if plain && slices.Contains(s.hosts, l.machine) {
 			fmt.Fprintf(&text, "machine %s login %s password %s\n", l.machine, l.name, s.credential(l.password))
 		}
 	}
@@ -25,7 +26,7 @@ func (s *Settings) readNetrc() {
 	}
 }
 
-// netrcNoise matches comments, and macros, which end at an empty line ("The .netrc file" in the manual of GNU Inetutils).
+// netrcNoise matches comments, and macros, which end at an empty line ("The .netrc file" of GNU Inetutils).
 var netrcNoise = regexp.MustCompile(`(?m)^[ \t]*#.*|(^|\s)macdef[ \t].*(\n.+)*`)
 
 func parseNetrc(text string) (list []login) {

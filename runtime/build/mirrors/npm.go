@@ -19,7 +19,8 @@ var (
 	npmAddress = regexp.MustCompile(`^((@[^:]+:)?registry|disturl|[\w-]+[_-](mirror|binary[_-]host|binary[_-]site))$`)
 	npmSecret  = regexp.MustCompile(`^(//.+:)?(_authToken|_auth|_password)$`)
 	npmFile    = regexp.MustCompile(`^//.+:(certfile|keyfile)$`)
-	npmPlain   = regexp.MustCompile(`^((//.+:)?(username|always-auth)|noproxy|strict-ssl|replace-registry-host|fetch-[a-z-]+)$`)
+	npmPlain   = regexp.MustCompile(
+		`^((//.+:)?(username|always-auth)|noproxy|strict-ssl|replace-registry-host|fetch-[a-z-]+)$`)
 
 	npmVariable = regexp.MustCompile(`\$\{(\w+)\??\}`)
 )
@@ -38,7 +39,8 @@ func (s *Settings) readNpm() {
 		}
 	}
 	values := map[string]string{}
-	for _, file := range []string{cmp.Or(own["globalconfig"], s.globalNpmrc()), cmp.Or(own["userconfig"], s.home(".npmrc"))} {
+	global, user := cmp.Or(own["globalconfig"], s.globalNpmrc()), cmp.Or(own["userconfig"], s.home(".npmrc"))
+	for _, file := range []string{global, user} {
 		maps.Copy(values, parseNpmrc(npmVariable.ReplaceAllStringFunc(s.text(file), func(found string) string {
 			return s.env[strings.Trim(found, "${?}")]
 		})))
@@ -112,8 +114,8 @@ func parseNpmrc(text string) map[string]string {
 	return values
 }
 
-// deriveFromNpm sets the variables of Corepack (its README) and of Yarn 2 and later ("Settings (.yarnrc.yml)"), which do
-// not read .npmrc. Each gets the registry of npm with its credentials, unless the user names another one.
+// deriveFromNpm sets the variables of Corepack (its README) and of Yarn 2 and later ("Settings (.yarnrc.yml)"), which
+// do not read .npmrc. Each gets the registry of npm with its credentials, unless the user names another one.
 func (s *Settings) deriveFromNpm(values map[string]string) {
 	registry := strings.TrimSuffix(values["registry"], "/")
 	auth := func(key string) string { // npm takes the longest path that has the key

@@ -19,7 +19,8 @@ func (s *Settings) readPip() {
 	} else if s.text(own) != "" {
 		files = append(files, own)
 	} else {
-		files = append(files, s.home(".pip/pip.conf"), s.config("pip/pip.conf"), s.home("Library/Application Support/pip/pip.conf"))
+		files = append(files, s.home(".pip/pip.conf"), s.config("pip/pip.conf"),
+			s.home("Library/Application Support/pip/pip.conf"))
 	}
 	values := map[string]string{}
 	for _, section := range []string{"global", "install"} {
@@ -57,8 +58,8 @@ func (s *Settings) readPip() {
 // indexLogin matches the variables in which Poetry and uv find the credentials for an index that a project names.
 var indexLogin = regexp.MustCompile(`^(POETRY_HTTP_BASIC|UV_INDEX)_\w+_(USERNAME|PASSWORD)$`)
 
-// parsePipConf returns the options of a section, by the names of their variables without PIP_. An indented line continues
-// a value (configparser of Python).
+// parsePipConf returns the options of a section, by the names of their variables without PIP_. An indented line
+// continues a value (configparser of Python).
 func parsePipConf(text, section string) map[string]string {
 	values, inside, key, depth := map[string]string{}, false, "", 0
 	for line := range strings.Lines(text) {

@@ -42,10 +42,11 @@ func (s *Settings) Files(dir string) (map[string][]byte, error) {
 	apt, aptErr := s.aptArchive()
 	files := map[string][]byte{Script: []byte(s.script(dir)), pemFile: s.certs.pem(), storeFile: store, aptArchive: apt}
 	for name, what := range map[string]string{
-		Script: "the settings of mirrors", pemFile: "the certificates", storeFile: "the certificates", aptArchive: "the settings of apt",
+		Script: "the settings of mirrors", aptArchive: "the settings of apt",
+		pemFile: "the certificates", storeFile: "the certificates",
 	} {
 		if len(files[name]) > largestFile {
-			return nil, fmt.Errorf("%s of this host have more than the %d KiB that a builder takes", what, largestFile>>10)
+			return nil, fmt.Errorf("%s of this host exceed the %d KiB that a builder takes", what, largestFile>>10)
 		}
 	}
 	return files, errors.Join(err, aptErr)
@@ -82,8 +83,8 @@ func (s *Settings) script(dir string) string {
 		}
 	}
 	lines = append(lines, s.lines...)
-	if len(s.certs) > 0 {
-		lines = append(lines, fmt.Sprintf(certificateLines, dir+"/"+pemFile, dir+"/"+storeFile))
+	if lines = append(lines, fmt.Sprintf(bundleLine, dir+"/"+pemFile)); len(s.certs) > 0 {
+		lines = append(lines, fmt.Sprintf(certificateLines, dir+"/"+storeFile))
 	}
 	if s.apt != nil {
 		lines = append(lines, fmt.Sprintf(aptLines, dir+"/"+aptArchive, shellword.Join(s.apt.Release)))
@@ -96,12 +97,13 @@ func export(name, value string) string {
 	return fmt.Sprintf(`[ "${%[1]s+set}" ] || export %[1]s=%s`, name, shellword.Join(value))
 }
 
-// certificateLines add the authorities of the image to those of the host, because these variables replace them.
-const certificateLines = `cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" %[1]s >` + bundleFile + ` 2>/dev/null || :
-for roboconf_name in SSL_CERT_FILE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO PIP_CERT NODE_EXTRA_CA_CERTS; do
+// bundleLine adds the authorities of the image to those of the host, because the variables below replace them.
+const bundleLine = `cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" %s >` + bundleFile + ` 2>/dev/null || :`
+
+const certificateLines = `for roboconf_name in SSL_CERT_FILE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO PIP_CERT NODE_EXTRA_CA_CERTS; do
 	export $roboconf_name=` + bundleFile + `
 done
-export JAVA_TOOL_OPTIONS="-Djavax.net.ssl.trustStore=%[2]s -Djavax.net.ssl.trustStorePassword=` + storePassword +
+export JAVA_TOOL_OPTIONS="-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=` + storePassword +
 	` ${JAVA_TOOL_OPTIONS-}"`
 
 const aptLines = `if command -v apt-get >/dev/null && [ -z "${APT_CONFIG-}" ]; then

@@ -1,4 +1,4 @@
-// Package snapshot keeps a copy of the files of a project for builders, and remembers the images that were built of it.
+// Package snapshot keeps a copy of the files of a project for builders, with the ids of its images.
 //
 // A builder takes a folder with patterns, and no list of files. The copy has exactly the listed files, whatever their
 // names are. Its unchanged files keep their times, so BuildKit sends only the other ones.
@@ -110,7 +110,8 @@ func (s *Snapshot) Image(fingerprint string) string {
 
 // Remember stores the id of an image with the fingerprint of all that its build read.
 func (s *Snapshot) Remember(fingerprint, image string) error {
-	list := slices.DeleteFunc(load[built](s.file(imagesFile)), func(b built) bool { return b.Fingerprint == fingerprint })
+	list := load[built](s.file(imagesFile))
+	list = slices.DeleteFunc(list, func(b built) bool { return b.Fingerprint == fingerprint })
 	return save(s.file(imagesFile), append(list[max(0, len(list)+1-keptImages):], built{fingerprint, image}))
 }
 

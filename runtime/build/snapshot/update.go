@@ -135,7 +135,9 @@ func (s *Snapshot) update(f gitfiles.File, buffer []byte) (e entry, err error) {
 	from, to := filepath.Join(s.source, f.Name), filepath.Join(s.Dir(), f.Name)
 	e = entry{Name: f.Name, Source: statOf(f.Info)}
 	e.Racy = time.Since(time.Unix(0, e.Source.Changed)) < racyTime
-	at, known := slices.BinarySearchFunc(s.index, f.Name, func(e entry, name string) int { return strings.Compare(e.Name, name) })
+	at, known := slices.BinarySearchFunc(s.index, f.Name, func(e entry, name string) int {
+		return strings.Compare(e.Name, name)
+	})
 	copied, absent := os.Lstat(to)
 	if known && absent == nil && copied.ModTime().UnixNano() == s.index[at].Copied && copied.Size() == e.Source.Size &&
 		s.index[at].Source.Mode == e.Source.Mode {
