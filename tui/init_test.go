@@ -2,11 +2,13 @@ package tui_test
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/model/diag"
@@ -16,21 +18,33 @@ import (
 // sitAtProject starts the program in a project that has a Dockerfile and no model.
 func sitAtProject(t *testing.T, lang diag.Language) *driver {
 	t.Helper()
+	return sitAtFiles(t, lang, map[string]string{"Dockerfile": "FROM node\nEXPOSE 3000\n"})
+}
+
+func sitAtFiles(t *testing.T, lang diag.Language, files map[string]string) *driver {
+	t.Helper()
 	p := &driver{t: t, dir: filepath.Join(t.TempDir(), "shop")}
 	if err := os.Mkdir(p.dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
-	p.setDockerfile("FROM node\nEXPOSE 3000\n")
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(p.dir, name), []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
 	projects := &tui.Projects{
 		Offered:    p.dir,
 		LacksModel: func(dir string) bool { return workspace.ModelOf(dir) == dir },
-		Plan: func(ctx context.Context, _ string) (tui.InitPlan, error) {
-			plan, err := scaffold.PlanInit(ctx, p.dir, scaffold.InitOptions{})
+		Plan: func(ctx context.Context, _ string, chosen tui.InitChoices) (tui.InitPlan, error) {
+			plan, err := scaffold.PlanInit(ctx, p.dir, scaffold.InitOptions{App: chosen.App, Start: chosen.Start})
 			if err != nil {
-				return tui.InitPlan{}, err
+				_, unknown := errors.AsType[*detect.NoStartError](err)
+				return tui.InitPlan{LacksStart: unknown}, err
 			}
-			changed := len(plan.Changes) > 0
-			return tui.InitPlan{Root: p.dir, New: plan.New, Changed: changed, Report: plan.Report(), Apply: plan.Apply}, nil
+			return tui.InitPlan{
+				Root: p.dir, New: plan.New, Changed: plan.Changed(), Report: plan.Report(), Apps: plan.App.Apps,
+				Apply: func() error { return plan.Apply(ctx) },
+			}, nil
 		},
 	}
 	p.Driver = drive(t, 80, 24, tui.Config{Seed: 1, Getenv: getenv(), Language: lang, Projects: projects}, &p.m)
@@ -73,4 +87,19 @@ func TestInitIsOfferedInAProjectWithoutAModel(t *testing.T) {
 	p.setDockerfile("EXPOSE 4000\n")
 	p.Keys("ctrl+k", "I")
 	p.Miss("Update the model")
+}
+
+func TestInitAsksWhatTheFilesDoNotSay(t *testing.T) {
+	p := sitAtFiles(t, diag.English, map[string]string{"requirements.txt": "requests\n"})
+	p.See("How does the program start?")
+	p.Type("serve --port $PORT\n")
+	p.See("Create the model", "web  serve --port $PORT")
+
+	const script = "if __name__ == '__main__': pass\n"
+	p = sitAtFiles(t, diag.English, map[string]string{"requirements.txt": "", "one.py": script, "two.py": script})
+	p.See("Which program should run?", "one.py", "two.py")
+	p.Keys("down", "enter", "enter")
+	if dockerfile := p.read("roboconf/Dockerfile"); !strings.Contains(dockerfile, `CMD ["python", "two.py"]`) {
+		t.Errorf("the chosen program does not run:\n%s", dockerfile)
+	}
 }

@@ -192,7 +192,9 @@ func offerInit(ctx context.Context, s streams, dir string) (string, error) {
 		if below := projectsBelow(dir); below != nil {
 			return "", fmt.Errorf("this folder has no model, but projects are below it; go to one of: %s", strings.Join(below, ", "))
 		}
-		return dir, nil
+		if file = scaffold.FindSource(dir); file == "" || hasModel(dir) {
+			return dir, nil
+		}
 	}
 	missing := fmt.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
 	question := fmt.Sprintf("This project has no model yet. Create it in %s from %s", filepath.Join(dir, workspace.ModelFolder), file)
@@ -227,6 +229,9 @@ func initLine(root string) string {
 // tellIfOutdated says in one line that the files of a project no longer match its model. It returns that line; "" if
 // they match.
 func tellIfOutdated(ctx context.Context, s streams, model string) string {
+	if file := lacksModel(model); file != "" {
+		s.say("this project has no model yet; create it from its %s with: %s", file, initLine(model))
+	}
 	line := scaffold.Outdated(ctx, model, os.LookupEnv)
 	if line != "" {
 		line += "; update the model with: " + initLine(workspace.RootOf(model))

@@ -1,6 +1,7 @@
 package scaffold
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,10 +21,12 @@ import (
 
 // Find returns the file that marks a folder as a project: a Compose file, a Dockerfile, a manifest or a Procfile; "" if
 // there is none. Source files alone do not count, because any folder may have some.
-func Find(dir string) string {
-	if name := compose.Find(dir); name != "" {
-		return name
-	}
+func Find(dir string) string { return cmp.Or(compose.Find(dir), findManifest(dir, false)) }
+
+// FindSource is Find for source files, such as app.py or index.html.
+func FindSource(dir string) string { return findManifest(dir, true) }
+
+func findManifest(dir string, weak bool) string {
 	var names []string
 	entries, _ := os.ReadDir(dir) // a folder that cannot be read has none
 	for _, e := range entries {
@@ -33,7 +36,7 @@ func Find(dir string) string {
 	}
 	p := &detect.Project{Files: names}
 	for _, l := range all.Languages() {
-		if found := p.Glob(l.Manifests...); len(found) > 0 && !l.Weak {
+		if found := p.Glob(l.Manifests...); len(found) > 0 && l.Weak == weak {
 			return found[0]
 		}
 	}
