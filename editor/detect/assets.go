@@ -1,5 +1,7 @@
 package detect
 
+import "slices"
+
 // Assets is how a project in another language installs the packages of Node that its pages need.
 type Assets struct {
 	// Setup installs Debian's Node and the package manager, as root.
@@ -10,12 +12,15 @@ type Assets struct {
 	Build string
 }
 
-// Assets reads package.json. Without dependencies in it, the result is empty.
-func (p *Project) Assets() Assets {
+// Assets reads package.json. The result is empty if that has no dependencies, or lacks a script that is required.
+func (p *Project) Assets(requiresScript bool) Assets {
 	var manifest struct{ Dependencies, DevDependencies, Scripts map[string]string }
-	if !p.JSON("package.json", &manifest) || len(manifest.Dependencies)+len(manifest.DevDependencies) == 0 {
+	if !p.JSON("package.json", &manifest) || len(manifest.Dependencies)+len(manifest.DevDependencies) == 0 ||
+		requiresScript && manifest.Scripts["build"] == "" {
 		return Assets{}
 	}
+	// The choice of the language has noted that this file is not built.
+	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == Place{File: "package.json"} })
 	manager, install, files := "npm", "npm install", p.Glob("package.json", ".npmrc")
 	lock := p.First("yarn.lock", "pnpm-lock.yaml", "package-lock.json")
 	switch lock {

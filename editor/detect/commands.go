@@ -59,14 +59,19 @@ func CopyInPlace(names ...string) (all Step) {
 
 // NeedOneDatabase is Need for a program that may have drivers for several SQL databases, and uses one. It proposes the
 // first of them, or none if the program has an embedded one too.
-func (d *Description) NeedOneDatabase(p *Project, n Need, embedded bool) {
-	isSQL := func(n Need) bool { return n.Service.IsSQL() }
-	at := slices.IndexFunc(d.Needs, isSQL)
-	switch {
-	case p.Needs != nil: // the user has chosen
-	case !isSQL(n) || at < 0 && !embedded:
+func (d *Description) NeedOneDatabase(n Need, embedded bool) {
+	if n.Service.IsSQL() && (embedded || slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service.IsSQL() })) {
+		d.alternatives = append(d.alternatives, n)
+	} else {
 		d.Need(n.Service, n.Driver, n.At)
-	case at < 0 || d.Needs[at].Service != n.Service:
-		p.Note(n.At, "%s is taken for an alternative to another database; to use it: roboconf init --needs %s", n.Driver, n.Service)
+	}
+}
+
+// noteAlternatives adds a finding for each database that NeedOneDatabase left out, and that nothing else proposed.
+func (p *Project) noteAlternatives(d *Description) {
+	for _, n := range d.alternatives {
+		if p.Needs == nil && !slices.ContainsFunc(d.Needs, func(have Need) bool { return have.Service == n.Service }) {
+			p.Note(n.At, "%s is taken for an alternative to another database; to use it: roboconf init --needs %s", n.Driver, n.Service)
+		}
 	}
 }

@@ -57,6 +57,8 @@ type Description struct {
 	Variables map[Service]map[string]string
 	// Data are the files in which the program keeps data, and such folders with a final slash. They move to a volume.
 	Data []string
+
+	alternatives []Need
 }
 
 // DefaultPort is the port of a program whose language has no usual one.

@@ -125,6 +125,7 @@ func (p *Project) settleNeeds(d *Description) {
 		p.Note(d.Needs[at].At, "%s gets no server, because there is PostgreSQL; to choose: roboconf init --needs mariadb", d.Needs[at].Driver)
 		d.Needs = slices.Delete(d.Needs, at, at+1)
 	}
+	p.noteAlternatives(d)
 	slices.SortFunc(d.Needs, func(a, b Need) int { return a.Service.index() - b.Service.index() })
 }
 
@@ -149,7 +150,8 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 		}
 	}
 	// Without a URL, the drivers of PostgreSQL read these themselves (its manual, "Environment Variables").
-	implicit := s == PostgreSQL && len(variables)+len(d.Variables[s]) == 0
+	implicit := s == PostgreSQL && len(variables) == 0 &&
+		!slices.ContainsFunc(slices.Collect(maps.Values(d.Variables[s])), placeholder.MatchString)
 	for prefix := range strings.FieldsSeq(k.prefixes) {
 		for suffix, part := range suffixes { // any order: each has its own name
 			name := prefix + suffix

@@ -50,17 +50,20 @@ func Describe(p *detect.Project) *detect.Description {
 	if len(p.Processes) > 0 && p.Processes[detect.WebProcess] == "" {
 		d.Start = ""
 	}
-	proposeServices(p, w, d)
+	proposeServices(w, d)
 	d.Stages = stages(p, w, v, outputs, runsGo)
 	return d
 }
 
 // proposeServices adds the services of the direct dependencies. A program that also has SQLite needs no other database.
-func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
+func proposeServices(w workspace, d *detect.Description) {
 	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool { return r.direct && strings.Contains(r.path, "sqlite") })
 	for _, r := range w.requires {
 		if service, known := drivers[r.path]; known && r.direct {
-			d.NeedOneDatabase(p, detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
+			d.NeedOneDatabase(detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
+		}
+		if r.path == "github.com/lib/pq" { // unlike other drivers, it demands TLS by default
+			d.Variables = map[detect.Service]map[string]string{detect.PostgreSQL: {"PGSSLMODE": "disable"}}
 		}
 	}
 }

@@ -91,7 +91,7 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 		for _, driver := range drivers {
 			if driver.artifact.MatchString(dep.artifact) {
 				unused := configured != driver.service && (embedded || configured != "")
-				d.NeedOneDatabase(p, detect.Need{Service: driver.service, Driver: dep.artifact, At: dep.at}, unused)
+				d.NeedOneDatabase(detect.Need{Service: driver.service, Driver: dep.artifact, At: dep.at}, unused)
 			}
 		}
 		if strings.Contains(dep.artifact, "mariadb") {

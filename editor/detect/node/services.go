@@ -56,7 +56,7 @@ func (p *project) addServices(d *detect.Description) {
 		for _, m := range p.running() {
 			if name := m.needs(driver.packages...); name != "" {
 				need := detect.Need{Service: driver.service, Driver: name, At: p.at(m, name)}
-				d.NeedOneDatabase(p.Project, need, embedded)
+				d.NeedOneDatabase(need, embedded)
 			}
 		}
 	}

@@ -62,7 +62,7 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	hasChosen := d.Release != ""
 	propose := func(driver string, at detect.Place) {
 		if service, known := drivers[driver]; known && !(hasChosen && service.IsSQL()) {
-			d.NeedOneDatabase(p, detect.Need{Service: service, Driver: driver, At: at}, false)
+			d.NeedOneDatabase(detect.Need{Service: service, Driver: driver, At: at}, false)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.manifest.Require)) {

@@ -53,10 +53,7 @@ func describe(p *detect.Project) *detect.Description {
 	if serves {
 		d.Start = apache
 	}
-	assets := p.Assets()
-	if assets.Build == "" {
-		assets = detect.Assets{}
-	}
+	assets := p.Assets(true)
 	setup, fallback := installExtensions(p, wanted, version, p.Has(manifestFile))
 	onlyApache := serves && !slices.ContainsFunc(p.Commands(), func(line string) bool { return line != apache })
 	d.Stages = []detect.Stage{{From: "php:" + version + "-apache", Fallback: fallback, Steps: []detect.Step{

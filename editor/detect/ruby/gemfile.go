@@ -1,6 +1,8 @@
 package ruby
 
 import (
+	"encoding/json"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -139,23 +141,53 @@ func (b bundle) packages(p *detect.Project) (build, run []string) {
 	return build, run
 }
 
-// readsFiles matches a Gemfile that needs other files of the project.
-var readsFiles = regexp.MustCompile(`(?m)^[^#\n]*(\b(gemspec|eval_gemfile|require_relative|path)\b|\b(File|Dir)[.\[])`)
+var (
+	// readsFiles matches a Gemfile that may need any file of the project.
+	readsFiles = regexp.MustCompile(`(?m)^[^#\n]*(\b(gemspec|eval_gemfile|require_relative)\b|\b(File|Dir)[.\[]|\bpath[\s(:=>]+[^"'\s(:=>])`)
+	localGem   = regexp.MustCompile(`(?m)^[^#\n]*\bpath[\s(:=>]+["']([^"'\n]+)`)
+	variable   = regexp.MustCompile(`(?m)^[^#\n]*\bENV(?:\[|\.fetch\()["'](\w+)`)
+)
+
+// variables returns the step that sets the variables of app.json that the Gemfile reads, because the build and the
+// program must choose the same gems.
+func variables(p *detect.Project) detect.Step {
+	var app struct{ Env map[string]any }                 // a value is a text or an object
+	_ = json.Unmarshal([]byte(p.Code("app.json")), &app) // a file of another form has no variables
+	var pairs []string
+	for _, m := range variable.FindAllStringSubmatch(p.Text(gemfile), -1) {
+		p.Note(p.Find(gemfile, "ENV"), "variables choose the gems; if you set one for the program, also add it as ENV to the Dockerfile")
+		value := app.Env[m[1]]
+		if object, is := value.(map[string]any); is {
+			value = object["value"]
+		}
+		if text, is := value.(string); is && !slices.Contains(pairs, m[1]) {
+			pairs = append(pairs, m[1], text)
+		}
+	}
+	return detect.Env(pairs...)
+}
 
 // install returns the steps that install the gems and copy the source.
 func install(p *detect.Project, between detect.Step) detect.Step {
 	if !p.Has(lockfile) {
 		p.Note(detect.Place{File: gemfile}, "%s is missing, so the gems are not pinned; run bundle install, and commit it", lockfile)
 	}
-	if at := p.Find(gemfile, "ENV["); at.Line > 0 {
-		p.Note(at, "variables choose the gems, and the build has none; if you set one, also add it as ENV to the Dockerfile")
+	text := rubyFile.ReplaceAllString(p.Text(gemfile), "#")
+	dirs := []string{"vendor/cache"}
+	for _, m := range localGem.FindAllStringSubmatch(text, -1) {
+		dirs = append(dirs, path.Clean(m[1]))
 	}
-	if readsFiles.MatchString(p.Text(gemfile)) || strings.Contains("\n"+p.Text(lockfile), "\nPATH\n") {
+	if readsFiles.MatchString(text) || slices.Contains(dirs, ".") {
+		p.Note(detect.Place{File: gemfile}, "it reads other files of the project, so each change of the source installs the gems again")
 		return detect.Steps(between, detect.Copy(".", "."), detect.Run("bundle install"))
+	}
+	var copies []detect.Step
+	for _, dir := range dirs {
+		copies = append(copies, detect.If(p.HasDir(dir), detect.Copy(dir, dir)))
 	}
 	return detect.Steps(
 		detect.CopyInPlace(p.Glob(gemfile, lockfile, ".ruby-version", ".tool-versions")...),
-		detect.If(p.HasDir("vendor/cache"), detect.Copy("vendor/cache", "vendor/cache")),
+		detect.Steps(copies...),
 		detect.Comment("Bundler may add this platform to the lock, so its copy is kept."),
 		detect.Run("bundle install", "cp Gemfile.lock ~"), between, detect.Copy(".", "."), detect.Run("cp ~/Gemfile.lock ."))
 }

@@ -41,7 +41,7 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 	checkSettings(p, b)
 	var precompile string
 	if _, isAPI := enabled(p, "api_only"); !isAPI && b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
-		assets, precompile = p.Assets(), "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
+		assets, precompile = p.Assets(false), "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
 	}
 	return assets, detect.Run("mkdir -p log tmp/pids", precompile)
 }

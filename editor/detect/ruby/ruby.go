@@ -34,7 +34,7 @@ func describe(p *detect.Project) *detect.Description {
 	d.Stages = []detect.Stage{
 		{From: "ruby:" + version + "-slim", Name: "base", Fallback: []string{"ruby", "ruby-dev", "ruby-bundler"}, Steps: []detect.Step{
 			detect.Apt(run...),
-			detect.Env("LANG", "C.UTF-8", "GEM_HOME", gemHome, "BUNDLE_WITHOUT", "development:test"), detect.Env(env...),
+			detect.Env("LANG", "C.UTF-8", "GEM_HOME", gemHome, "BUNDLE_WITHOUT", "development:test"), detect.Env(env...), variables(p),
 			detect.Path(gemHome+"/bin", detect.AppDir+"/bin"),
 		}},
 		{From: "base", Name: "build", Steps: []detect.Step{
@@ -119,7 +119,7 @@ func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 	for _, driver := range drivers {
 		if b.names(driver.gem) {
 			unused := configured != "" && !strings.HasPrefix(driver.gem, configured)
-			d.NeedOneDatabase(p, detect.Need{Service: driver.service, Driver: driver.gem, At: b.direct[driver.gem]}, unused)
+			d.NeedOneDatabase(detect.Need{Service: driver.service, Driver: driver.gem, At: b.direct[driver.gem]}, unused)
 		}
 	}
 	// Active Record and Sequel take the scheme for the name of the gem.
