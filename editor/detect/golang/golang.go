@@ -13,7 +13,9 @@ import (
 )
 
 // Language recognises a module or a workspace.
-var Language = detect.Language{Name: "Go", Manifests: []string{goMod, goWork}, Programs: []string{"go"}, Describe: Describe}
+var Language = detect.Language{
+	Name: "Go", Manifests: []string{goMod, goWork}, Programs: []string{"go"}, Describe: Describe,
+}
 
 // drivers has the services by the paths of their modules, without a major version.
 var drivers = map[string]detect.Service{
@@ -22,7 +24,8 @@ var drivers = map[string]detect.Service{
 	"github.com/uptrace/bun/driver/pgdriver": detect.PostgreSQL,
 	"github.com/go-sql-driver/mysql":         detect.MariaDB, "gorm.io/driver/mysql": detect.MariaDB,
 	"github.com/redis/go-redis": detect.Redis, "github.com/go-redis/redis": detect.Redis,
-	"github.com/gomodule/redigo": detect.Redis, "github.com/redis/rueidis": detect.Redis, "github.com/hibiken/asynq": detect.Redis,
+	"github.com/gomodule/redigo": detect.Redis, "github.com/redis/rueidis": detect.Redis,
+	"github.com/hibiken/asynq":       detect.Redis,
 	"github.com/bradfitz/gomemcache": detect.Memcached, "go.mongodb.org/mongo-driver": detect.MongoDB,
 	"github.com/rabbitmq/amqp091-go": detect.RabbitMQ, "github.com/streadway/amqp": detect.RabbitMQ,
 }
@@ -33,7 +36,8 @@ func Describe(p *detect.Project) *detect.Description {
 	v := chooseVersion(p, w)
 	programs := findPrograms(p, w)
 	if len(programs) == 0 {
-		p.Fail(detect.Place{File: p.Manifest}, "no package is a program, with package main and func main; a library cannot be started")
+		p.Fail(detect.Place{File: p.Manifest},
+			"no package is a program, with package main and func main; a library cannot be started")
 		return nil
 	}
 	outputs, runsGo := namedOutputs(p, programs)
@@ -57,7 +61,9 @@ func Describe(p *detect.Project) *detect.Description {
 
 // proposeServices adds the services of the direct dependencies. A program that also has SQLite needs no other database.
 func proposeServices(w workspace, d *detect.Description) {
-	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool { return r.direct && strings.Contains(r.path, "sqlite") })
+	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool {
+		return r.direct && strings.Contains(r.path, "sqlite")
+	})
 	for _, r := range w.requires {
 		if service, known := drivers[r.path]; known && r.direct {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
@@ -133,7 +139,8 @@ func unknownProgram(p *detect.Project) string {
 func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo bool) []detect.Stage {
 	flags, vendored := "", p.Has("vendor/modules.txt")
 	if !vendored && !w.isWorkspace && len(w.requires) > 0 && !p.Has("go.sum") {
-		p.Note(detect.Place{File: goMod}, "go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
+		p.Note(detect.Place{File: goMod},
+			"go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
 		flags = " -mod=mod"
 	}
 	var compile []string
@@ -158,7 +165,8 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 	}
 	bin := detect.Path(detect.AppDir + "/bin")
 	if runsGo {
-		p.Note(p.Find("Procfile", "go "), "a command calls go, so the image keeps the compiler; for a small one, call %s", outputs[0].file)
+		p.Note(p.Find("Procfile", "go "), "a command calls go, so the image keeps the compiler; for a small one, call %s",
+			outputs[0].file)
 		build.Name, build.Steps = "", append(build.Steps[:len(build.Steps)-1], detect.Run(compile...), bin)
 		return []detect.Stage{build}
 	}

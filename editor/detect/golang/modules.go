@@ -84,7 +84,9 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 }
 
 // add takes the lines that go.mod and go.work share.
-func (w *workspace) add(p *detect.Project, name, sums string, least *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace) {
+func (w *workspace) add(p *detect.Project, name, sums string,
+	least *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace,
+) {
 	if w.manifests = append(w.manifests, name); p.Has(sums) {
 		w.manifests = append(w.manifests, sums)
 	}
@@ -153,7 +155,8 @@ var (
 // chooseVersion returns the highest version that the project declares.
 func chooseVersion(p *detect.Project, w workspace) version {
 	all := slices.Clone(w.versions)
-	if text, at := p.Declared([]string{".go-version"}, "go", "golang"); !slices.Contains([]string{"", "1", "latest", "stable", "system"}, text) {
+	text, at := p.Declared([]string{".go-version"}, "go", "golang")
+	if !slices.Contains([]string{"", "1", "latest", "stable", "system"}, text) {
 		all = append(all, declared{text, at})
 	}
 	if m := heroku.FindStringSubmatch(p.Text(goMod)); m != nil {

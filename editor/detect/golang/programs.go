@@ -44,7 +44,8 @@ var (
 	framework  = regexp.MustCompile(frameworks + `|mux|router|http|grpc|websocket|golang.org/x/net`)
 )
 
-const frameworks = `github\.com/(gin-gonic/gin|labstack/echo|gofiber/fiber|go-chi/chi|beego|gobuffalo/buffalo|kataras/iris|pocketbase)`
+const frameworks = `github\.com/(gin-gonic/gin|labstack/echo|gofiber/fiber|go-chi/chi|` +
+	`beego|gobuffalo/buffalo|kataras/iris|pocketbase)`
 
 // source reads the packages of the main modules.
 type source struct {
@@ -95,7 +96,10 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 }
 
 func (pr program) rank() (rank int) {
-	for _, sign := range []bool{!sideFolder.MatchString(pr.dir), pr.serves == surely, pr.dir == ".", serverName.MatchString(pr.name)} {
+	for _, sign := range []bool{
+		!sideFolder.MatchString(pr.dir), pr.serves == surely, pr.dir == ".",
+		serverName.MatchString(pr.name),
+	} {
 		if rank *= 2; sign {
 			rank++
 		}

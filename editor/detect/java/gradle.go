@@ -29,8 +29,9 @@ var (
 	javaVersion    = regexp.MustCompile(`(?:JavaLanguageVersion\.of|jvmToolchain|sourceCompatibility)[\s=("']+` +
 		`(?:JavaVersion\.(?:VERSION_|toVersion[("']+))?(\d[\d._]*)`)
 	// dependencyLine has the artifact of "group:artifact", or the name in a version catalog.
-	dependencyLine = regexp.MustCompile(`\b(?:implementation|api|runtimeOnly|compile|runtime)[\s(]+(?:["'][\w.-]+:([\w.-]+)|libs\.([\w.]+))`)
-	stageTask      = regexp.MustCompile(`\b(task|register|create)\W+stage\b`)
+	dependencyLine = regexp.MustCompile(`\b(?:implementation|api|runtimeOnly|compile|runtime)[\s(]+` +
+		`(?:["'][\w.-]+:([\w.-]+)|libs\.([\w.]+))`)
+	stageTask = regexp.MustCompile(`\b(task|register|create)\W+stage\b`)
 
 	quarkusPlugin     = pluginPattern(`io\.quarkus|quarkus`)
 	springPlugin      = pluginPattern(`org\.springframework\.boot|spring\.?[bB]oot`)
@@ -41,7 +42,8 @@ var (
 
 // pluginPattern matches the ways in which Groovy and Kotlin apply a plugin.
 func pluginPattern(ids string) *regexp.Regexp {
-	return regexp.MustCompile(`(?m)(\bid|plugin)[\s(:=]+["'](` + ids + `)["']|plugins\.(` + ids + `)\b|(^|[{;])\s*(` + ids + `)\s*($|[;}])`)
+	return regexp.MustCompile(`(?m)(\bid|plugin)[\s(:=]+["'](` + ids + `)["']|plugins\.(` + ids + `)\b|` +
+		`(^|[{;])\s*(` + ids + `)\s*($|[;}])`)
 }
 
 func readGradle(p *detect.Project) *gradle {
@@ -77,7 +79,8 @@ func (g *gradle) read(file string) {
 		g.declared = append(g.declared, declared{strings.ReplaceAll(found[1], "_", "."), g.project.Find(file, found[0])})
 	}
 	for _, found := range dependencyLine.FindAllStringSubmatch(text, -1) {
-		m.dependencies = append(m.dependencies, dependency{found[1] + strings.ReplaceAll(found[2], ".", "-"), g.project.Find(file, found[0])})
+		m.dependencies = append(m.dependencies,
+			dependency{found[1] + strings.ReplaceAll(found[2], ".", "-"), g.project.Find(file, found[0])})
 	}
 	// The script of the root may apply Spring's plugin to all projects.
 	hasSpring := springPlugin.MatchString(text) || m.framework.name == spring.name &&
@@ -103,7 +106,8 @@ func (g *gradle) tasks(m *module) string {
 	switch {
 	case m == nil && slices.ContainsFunc(g.all, func(m module) bool { return stageTask.MatchString(g.text(m.file)) }):
 		return "stage"
-	case m == nil && strings.Contains(strings.Join(g.project.Commands(), " "), "build/install/"), m != nil && m.form == script:
+	case m == nil && strings.Contains(strings.Join(g.project.Commands(), " "), "build/install/"), m != nil &&
+		m.form == script:
 		return "installDist"
 	case m != nil && m.form == archive && strings.Contains(g.text(m.file), "shadow"):
 		return "shadowJar"
@@ -113,7 +117,7 @@ func (g *gradle) tasks(m *module) string {
 
 func (g *gradle) stage(built *module, java int) detect.Stage {
 	// The jar of the wrapper is called, because its script often lacks its mode or has CRLF.
-	s := detect.Stage{From: fmt.Sprintf("eclipse-temurin:%d-jdk", java), Name: "build", Fallback: []string{"openjdk-17-jdk-headless"}}
+	s := detect.Stage{From: fmt.Sprintf("eclipse-temurin:%d-jdk", java), Name: "build", Fallback: []string{jdk}}
 	line := "java -cp " + wrapper + ".jar org.gradle.wrapper.GradleWrapperMain"
 	if !g.project.Has(wrapper + ".jar") {
 		major := 8

@@ -19,6 +19,9 @@ var Language = detect.Language{
 	Manifests: []string{pomFile, "build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts"},
 }
 
+// jdk is the only one that Debian 12 has.
+const jdk = "openjdk-17-jdk-headless"
+
 // form is the way in which a module is packed and started.
 type form int
 
@@ -121,7 +124,8 @@ func start(m module, output string) (finish detect.Step, line string) {
 	case quarkusApp:
 		return detect.Step{}, detect.Line(java+"-jar %s", output+"/quarkus-app/quarkus-run.jar")
 	case script:
-		return detect.Run(detect.Line(`ln -sf "$(ls %s/install/*/bin/* | grep -v '\.bat$' | head -n 1)" app.sh`, output)), "./app.sh"
+		return detect.Run(detect.Line(`ln -sf "$(ls %s/install/*/bin/* | grep -v '\.bat$' | head -n 1)" app.sh`, output)),
+			"./app.sh"
 	default:
 		return detect.Step{}, detect.Line(java+"-cp %s %s", output+"/classes:"+output+"/dependency/*", m.mainClass)
 	}
@@ -147,11 +151,13 @@ func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 // checkCommands gives the user's commands the port, and warns of those that need the tools of the build.
 func checkCommands(p *detect.Project, d *detect.Description, m module) {
 	if m.framework.port != "" {
-		d.Env = map[string]string{strings.ToUpper(strings.ReplaceAll(m.framework.port, ".", "_")): strconv.Itoa(detect.DefaultPort)}
+		d.Env = map[string]string{strings.ToUpper(strings.ReplaceAll(m.framework.port, ".",
+			"_")): strconv.Itoa(detect.DefaultPort)}
 	}
 	for word := range strings.FieldsSeq(strings.Join(p.Commands(), " ")) {
 		if slices.Contains([]string{"mvn", "mvnw", "gradle", "gradlew"}, path.Base(word)) {
-			p.Warn(p.Find("Procfile", word), "the image has only Java, and no %s; start the built jar with java -jar", path.Base(word))
+			p.Warn(p.Find("Procfile", word), "the image has only Java, and no %s; start the built jar with java -jar",
+				path.Base(word))
 		}
 	}
 }
@@ -163,7 +169,10 @@ func chooseModule(p *detect.Project, all []module) module {
 		return module{dir: "."}
 	}
 	rank := func(m module) (rank int) {
-		for _, sign := range []bool{strings.Contains(strings.Join(p.Commands(), " "), m.dir+"/"), serves(p, m, nil), m.form != classes} {
+		for _, sign := range []bool{
+			strings.Contains(strings.Join(p.Commands(), " "), m.dir+"/"), serves(p, m, nil),
+			m.form != classes,
+		} {
 			if rank *= 2; sign {
 				rank++
 			}
@@ -182,8 +191,8 @@ func chooseModule(p *detect.Project, all []module) module {
 }
 
 var (
-	webLibrary = regexp.MustCompile(`web|servlet|rest|jersey|jetty|tomcat|undertow|netty|vertx|javalin|spark|ktor|server|` +
-		`dropwizard|helidon|jooby|vaadin|gateway|graphql|actuator`)
+	webLibrary = regexp.MustCompile(`web|servlet|rest|jersey|jetty|tomcat|undertow|netty|vertx|javalin|` +
+		`spark|ktor|server|dropwizard|helidon|jooby|vaadin|gateway|graphql|actuator`)
 	opensPort = regexp.MustCompile(`HttpServer|ServerSocket|"PORT"|[pP]ort\(|@(Rest)?Controller`)
 )
 

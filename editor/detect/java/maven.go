@@ -93,7 +93,8 @@ func (m *maven) read(file string, in inherited) {
 	in.springParent = in.springParent || own.Parent == "spring-boot-starter-parent"
 	for _, d := range own.Dependencies {
 		if d.Scope != "test" {
-			in.dependencies = append(in.dependencies, dependency{d.Artifact, m.project.Find(file, "<artifactId>"+d.Artifact+"<")})
+			in.dependencies = append(in.dependencies,
+				dependency{d.Artifact, m.project.Find(file, "<artifactId>"+d.Artifact+"<")})
 		}
 	}
 	m.readVersion(file, in)
@@ -106,7 +107,8 @@ func (m *maven) read(file string, in inherited) {
 			below = path.Join(below, pomFile)
 		}
 		if !m.project.Has(below) {
-			m.project.Fail(m.project.Find(file, "<module>"+name), "the module's file %s does not exist, or git ignores it", below)
+			m.project.Fail(m.project.Find(file, "<module>"+name), "the module's file %s does not exist, or git ignores it",
+				below)
 		}
 		m.read(below, in)
 	}
@@ -116,7 +118,8 @@ func (m *maven) readVersion(file string, in inherited) {
 	compiler := in.plugin("maven-compiler-plugin")
 	source := cmp.Or(compiler.Source, in.properties["maven.compiler.source"])
 	m.bare = m.bare || file == pomFile && !in.hasParent && compiler.Version == "" && source == ""
-	text := in.expand(cmp.Or(compiler.Release, in.properties["maven.compiler.release"], source, in.properties["java.version"]))
+	text := in.expand(cmp.Or(compiler.Release, in.properties["maven.compiler.release"], source,
+		in.properties["java.version"]))
 	if text != "" && !strings.Contains(text, "${") {
 		m.declared = append(m.declared, declared{text, m.project.Find(file, ">"+text+"<")})
 	}
@@ -146,7 +149,9 @@ var reference = regexp.MustCompile(`\$\{[^}]+\}`)
 // expand replaces the known properties of a text, also where one names another.
 func (in inherited) expand(text string) string {
 	for n := 0; n < 4 && len(text) < 1000; n++ {
-		text = reference.ReplaceAllStringFunc(text, func(ref string) string { return cmp.Or(in.properties[ref[2:len(ref)-1]], ref) })
+		text = reference.ReplaceAllStringFunc(text, func(ref string) string {
+			return cmp.Or(in.properties[ref[2:len(ref)-1]], ref)
+		})
 	}
 	return strings.TrimSpace(text)
 }
@@ -157,7 +162,8 @@ func (m *maven) module(file string, own pom, in inherited) module {
 	found := module{dir: path.Dir(file), file: file, dependencies: in.dependencies}
 	var named, artifacts string
 	for _, p := range in.plugins {
-		if element := mainElement.FindStringSubmatch(p.Text); element != nil && !strings.Contains(in.expand(element[1]), "${") {
+		if element := mainElement.FindStringSubmatch(p.Text); element != nil &&
+			!strings.Contains(in.expand(element[1]), "${") {
 			named = in.expand(element[1])
 		}
 	}
@@ -176,7 +182,8 @@ func (m *maven) module(file string, own pom, in inherited) module {
 	case own.Packaging == "war":
 		found.form = webArchive
 	case hasMain("maven-shade-plugin", "shade") ||
-		hasMain("maven-assembly-plugin", "single") && strings.Contains(in.plugin("maven-assembly-plugin").Text, "jar-with-dependencies"):
+		hasMain("maven-assembly-plugin", "single") &&
+			strings.Contains(in.plugin("maven-assembly-plugin").Text, "jar-with-dependencies"):
 		found.form = archive
 	case found.mainClass != "":
 		found.form = classes
@@ -185,7 +192,7 @@ func (m *maven) module(file string, own pom, in inherited) module {
 }
 
 func mavenBase(java int) detect.Stage {
-	return detect.Stage{From: fmt.Sprint("maven:3.9-eclipse-temurin-", java), Fallback: []string{"openjdk-17-jdk-headless", "maven"}}
+	return detect.Stage{From: fmt.Sprint("maven:3.9-eclipse-temurin-", java), Fallback: []string{jdk, "maven"}}
 }
 
 func (m *maven) stage(built *module, java int) detect.Stage {

@@ -28,11 +28,16 @@ var (
 		},
 	}
 	quarkus = framework{
-		"Quarkus", "quarkus.http.port", "QUARKUS_DATASOURCE_JDBC_URL", "QUARKUS_DATASOURCE_USERNAME", "QUARKUS_DATASOURCE_PASSWORD",
-		map[detect.Service][]string{detect.Redis: {"QUARKUS_REDIS_HOSTS"}, detect.MongoDB: {"QUARKUS_MONGODB_CONNECTION_STRING"}},
+		"Quarkus", "quarkus.http.port", "QUARKUS_DATASOURCE_JDBC_URL", "QUARKUS_DATASOURCE_USERNAME",
+		"QUARKUS_DATASOURCE_PASSWORD",
+		map[detect.Service][]string{
+			detect.Redis:   {"QUARKUS_REDIS_HOSTS"},
+			detect.MongoDB: {"QUARKUS_MONGODB_CONNECTION_STRING"},
+		},
 	}
 	micronaut = framework{
-		"Micronaut", "micronaut.server.port", "DATASOURCES_DEFAULT_URL", "DATASOURCES_DEFAULT_USERNAME", "DATASOURCES_DEFAULT_PASSWORD",
+		"Micronaut", "micronaut.server.port", "DATASOURCES_DEFAULT_URL", "DATASOURCES_DEFAULT_USERNAME",
+		"DATASOURCES_DEFAULT_PASSWORD",
 		map[detect.Service][]string{detect.Redis: {"REDIS_URI"}, detect.RabbitMQ: {"RABBITMQ_URI"}},
 	}
 )
@@ -44,7 +49,8 @@ func frameworkOf(text string) framework {
 		return quarkus
 	case strings.Contains(text, "micronaut"):
 		return micronaut
-	case strings.Contains(text, "spring-boot") || strings.Contains(text, "spring.boot") || strings.Contains(text, "springframework.boot"):
+	case strings.Contains(text, "spring-boot") || strings.Contains(text, "spring.boot") ||
+		strings.Contains(text, "springframework.boot"):
 		return spring
 	}
 	return framework{}
@@ -85,7 +91,9 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 			keepH2(p, d, file[1], p.Find(name, file[0]))
 		}
 	}
-	embedded := slices.ContainsFunc(dependencies, func(d dependency) bool { return embeddedDatabase.MatchString(d.artifact) })
+	embedded := slices.ContainsFunc(dependencies, func(d dependency) bool {
+		return embeddedDatabase.MatchString(d.artifact)
+	})
 	mysql := "mysql"
 	for _, dep := range dependencies {
 		for _, driver := range drivers {
@@ -110,7 +118,8 @@ func keepH2(p *detect.Project, d *detect.Description, file string, at detect.Pla
 	}
 }
 
-// variables returns those of a framework, and those that Heroku documents for JDBC. The scheme of MariaDB depends on the driver.
+// variables returns those of a framework, and those that Heroku documents for JDBC.
+// The scheme of MariaDB depends on the driver.
 func (f framework) variables(mysql string) map[detect.Service]map[string]string {
 	all := map[detect.Service]map[string]string{}
 	for service, scheme := range map[detect.Service]string{detect.PostgreSQL: "postgresql", detect.MariaDB: mysql} {

@@ -66,11 +66,13 @@ func (c composer) chooseVersion(p *detect.Project) string {
 		require(detect.MinorRange(text), text, at)
 	}
 	for _, locked := range c.lock.Packages {
-		if r, err := parseRange(locked.Require["php"]); err == nil && detect.ChooseVersion(versions, append(ranges, r)...) != "" {
+		if r, err := parseRange(locked.Require["php"]); err == nil &&
+			detect.ChooseVersion(versions, append(ranges, r)...) != "" {
 			ranges = append(ranges, r)
 		}
 	}
-	if r := detect.MinorRange(c.manifest.Config.Platform.PHP); r != nil && detect.ChooseVersion(versions, append(ranges, r)...) != "" {
+	if r := detect.MinorRange(c.manifest.Config.Platform.PHP); r != nil &&
+		detect.ChooseVersion(versions, append(ranges, r)...) != "" {
 		ranges = append(ranges, r)
 	}
 	return detect.ChooseVersion(versions, ranges...)
@@ -85,11 +87,13 @@ func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
 		return detect.Steps(between, detect.Copy(".", "."))
 	}
 	if !p.Has(lockFile) && len(c.packages()) > 0 {
-		p.Note(detect.Place{File: manifestFile}, "%s is missing, so the packages are not pinned; run composer install, and commit it", lockFile)
+		p.Note(detect.Place{File: manifestFile},
+			"%s is missing, so the packages are not pinned; run composer install, and commit it", lockFile)
 	}
 	const install = "composer install --no-dev --no-interaction"
 	return detect.Steps(
-		detect.If(!localRepository.MatchString(p.Text(manifestFile)), detect.CopyInPlace(p.Glob(manifestFile, lockFile, "symfony.lock")...),
+		detect.If(!localRepository.MatchString(p.Text(manifestFile)),
+			detect.CopyInPlace(p.Glob(manifestFile, lockFile, "symfony.lock")...),
 			detect.Run(install+" --no-scripts --no-autoloader", "composer clear-cache")),
 		between, detect.Copy(".", "."), detect.Run(install+" --optimize-autoloader"),
 		detect.If(c.manifest.Scripts.Compile != nil, detect.Run("composer run-script --no-dev compile"))) // as Heroku does

@@ -17,9 +17,9 @@ type extension struct {
 }
 
 // builtIn has the extensions of the official image.
-var builtIn = strings.Fields(`core ctype curl date dom fileinfo filter hash iconv json libxml mbstring mysqlnd openssl pcre pdo
-	pdo_sqlite phar posix random readline reflection session simplexml sodium spl sqlite3 standard tokenizer xml xmlreader
-	xmlwriter zend-opcache zlib`)
+var builtIn = strings.Fields(`core ctype curl date dom fileinfo filter hash iconv json libxml mbstring mysqlnd openssl
+	pcre pdo pdo_sqlite phar posix random readline reflection session simplexml sodium spl sqlite3 standard tokenizer
+	xml xmlreader xmlwriter zend-opcache zlib`)
 
 var extensions = map[string]extension{
 	"bcmath": {debian: "bcmath"}, "calendar": {}, "exif": {}, "ftp": {}, "gettext": {}, "pcntl": {}, "sockets": {},
@@ -51,7 +51,8 @@ var drivers = map[string]detect.Service{
 
 // calls matches the use of an extension. Its groups are those of called.
 var (
-	calls  = regexp.MustCompile(`(\bmysqli(?:_connect)?\s*\()|(["']mysql:)|(\bpg_connect\()|(["']pgsql:)|(new \\?Redis\b)|(\bimagecreate)`)
+	calls = regexp.MustCompile(`(\bmysqli(?:_connect)?\s*\()|(["']mysql:)|(\bpg_connect\()|` +
+		`(["']pgsql:)|(new \\?Redis\b)|(\bimagecreate)`)
 	called = []string{"mysqli", "pdo_mysql", "pgsql", "pdo_pgsql", "redis", "gd"}
 )
 
@@ -90,7 +91,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 			services = append(services, n.Service)
 		}
 	}
-	for service, name := range map[detect.Service]string{detect.PostgreSQL: "pdo_pgsql", detect.MariaDB: "pdo_mysql", detect.Redis: "redis"} {
+	usual := map[detect.Service]string{detect.PostgreSQL: "pdo_pgsql", detect.MariaDB: "pdo_mysql", detect.Redis: "redis"}
+	for service, name := range usual {
 		if slices.Contains(services, service) && (service != detect.Redis || !c.requires("predis/predis")) {
 			wanted[name] = detect.Place{}
 		}
@@ -100,7 +102,9 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 
 // installExtensions returns the step that gives the official image extensions and Composer, and the packages of Debian
 // that do the same for the fallback.
-func installExtensions(p *detect.Project, wanted map[string]detect.Place, version string, withComposer bool) (detect.Step, []string) {
+func installExtensions(p *detect.Project, wanted map[string]detect.Place, version string,
+	withComposer bool,
+) (detect.Step, []string) {
 	var debian, headers, bundled, pecl, lines []string
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		e, known := extensions[name]
@@ -132,10 +136,12 @@ func installExtensions(p *detect.Project, wanted map[string]detect.Place, versio
 		lines = append(lines, "pecl install "+strings.Join(pecl, " "), "docker-php-ext-enable "+strings.Join(pecl, " "))
 	}
 	if withComposer {
-		lines = append(lines, "curl -fsSL -o /usr/local/bin/composer https://getcomposer.org/download/latest-2.x/composer.phar",
+		lines = append(lines,
+			"curl -fsSL -o /usr/local/bin/composer https://getcomposer.org/download/latest-2.x/composer.phar",
 			"chmod +x /usr/local/bin/composer")
 	}
-	fallback := append(strings.Fields("libapache2-mod-php apache2 php-cli php-curl php-mbstring php-sqlite3 php-xml"), sorted(debian)...)
+	fallback := append(strings.Fields("libapache2-mod-php apache2 php-cli php-curl php-mbstring php-sqlite3 php-xml"),
+		sorted(debian)...)
 	if len(lines) == 0 {
 		return detect.Step{}, fallback
 	}

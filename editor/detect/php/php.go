@@ -20,7 +20,10 @@ var Language = detect.Language{
 // Pages recognises an index.php without composer.json.
 var Pages = detect.Language{
 	Name: Language.Name, Programs: Language.Programs, Weak: true, Describe: describe,
-	Manifests: []string{"public/index.php", "web/index.php", "public_html/index.php", "htdocs/index.php", "www/index.php", "index.php"},
+	Manifests: []string{
+		"public/index.php", "web/index.php", "public_html/index.php", "htdocs/index.php",
+		"www/index.php", "index.php",
+	},
 }
 
 // roots are the usual document roots, in the order in which they are tried.
@@ -66,7 +69,8 @@ func describe(p *detect.Project) *detect.Description {
 }
 
 // herokuServer matches the command of Heroku's buildpack, with its options and its folder.
-var herokuServer = regexp.MustCompile(`(?:\$\(composer config bin-dir\)/|[\w./]*/)?heroku-php-(apache2|nginx)((?: +-\w +\S+)*)(?: +([^\s;&|]+))?`)
+var herokuServer = regexp.MustCompile(`(?:\$\(composer config bin-dir\)/|[\w./]*/)?heroku-php-(apache2|nginx)` +
+	`((?: +-\w +\S+)*)(?: +([^\s;&|]+))?`)
 
 // documentRoot returns the folder that Apache serves. In the Procfile, it replaces Heroku's command by Apache's.
 func documentRoot(p *detect.Project) (root string, serves bool) {
@@ -145,9 +149,13 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 		redis[m[1]] = "redis"
 	}
 	parts := map[string]string{
-		"DB_HOST": "{host}", "DB_PORT": "{port}", "DB_DATABASE": "{database}", "DB_USERNAME": "{user}", "DB_PASSWORD": "{password}",
+		"DB_HOST": "{host}", "DB_PORT": "{port}", "DB_DATABASE": "{database}", "DB_USERNAME": "{user}",
+		"DB_PASSWORD": "{password}",
 	}
-	d.Variables = map[detect.Service]map[string]string{detect.PostgreSQL: parts, detect.MariaDB: maps.Clone(parts), detect.Redis: redis}
+	d.Variables = map[detect.Service]map[string]string{
+		detect.PostgreSQL: parts, detect.MariaDB: maps.Clone(parts),
+		detect.Redis: redis,
+	}
 	d.Variables[detect.PostgreSQL]["DB_CONNECTION"], d.Variables[detect.MariaDB]["DB_CONNECTION"] = "pgsql", "mysql"
 	return f
 }

@@ -24,8 +24,9 @@ type bundle struct {
 
 var (
 	gemLine     = regexp.MustCompile(`^\s*gem[\s(]+["']([\w.-]+)["']`)
-	development = regexp.MustCompile(`\bgroups?\b[\s(:=>\[]+((:|["'])(development|test)["']?[\s,]*)+(\)|\]|do\b|$|,?\s*\w+:)`)
-	lockedGem   = regexp.MustCompile(`(?m)^    ([\w.-]+) \(([^)]+)\)$`)
+	development = regexp.MustCompile(`\bgroups?\b[\s(:=>\[]+((:|["'])(development|test)["']?[\s,]*)+` +
+		`(\)|\]|do\b|$|,?\s*\w+:)`)
+	lockedGem = regexp.MustCompile(`(?m)^    ([\w.-]+) \(([^)]+)\)$`)
 )
 
 func readBundle(p *detect.Project) bundle {
@@ -83,7 +84,8 @@ func chooseVersion(p *detect.Project) string {
 	}
 	text = strings.TrimPrefix(text, "ruby-")
 	preferred := detect.MinorRange(text)
-	if text != "" && text != "latest" && (preferred == nil || text[0] > '9' || detect.ChooseVersion(versions, preferred) == "") {
+	if text != "" && text != "latest" &&
+		(preferred == nil || text[0] > '9' || detect.ChooseVersion(versions, preferred) == "") {
 		p.Fail(at, "there is no image of Ruby %s; name a version such as %s", text, versions[0])
 	}
 	wanted := "*"
@@ -143,9 +145,10 @@ func (b bundle) packages(p *detect.Project) (build, run []string) {
 
 var (
 	// readsFiles matches a Gemfile that may need any file of the project.
-	readsFiles = regexp.MustCompile(`(?m)^[^#\n]*(\b(gemspec|eval_gemfile|require_relative)\b|\b(File|Dir)[.\[]|\bpath[\s(:=>]+[^"'\s(:=>])`)
-	localGem   = regexp.MustCompile(`(?m)^[^#\n]*\bpath[\s(:=>]+["']([^"'\n]+)`)
-	variable   = regexp.MustCompile(`(?m)^[^#\n]*\bENV(?:\[|\.fetch\()["'](\w+)`)
+	readsFiles = regexp.MustCompile(`(?m)^[^#\n]*(\b(gemspec|eval_gemfile|require_relative)\b|\b(File|Dir)[.\[]|` +
+		`\bpath[\s(:=>]+[^"'\s(:=>])`)
+	localGem = regexp.MustCompile(`(?m)^[^#\n]*\bpath[\s(:=>]+["']([^"'\n]+)`)
+	variable = regexp.MustCompile(`(?m)^[^#\n]*\bENV(?:\[|\.fetch\()["'](\w+)`)
 )
 
 // variables returns the step that sets the variables of app.json that the Gemfile reads, because the build and the
@@ -155,7 +158,8 @@ func variables(p *detect.Project) detect.Step {
 	_ = json.Unmarshal([]byte(p.Code("app.json")), &app) // a file of another form has no variables
 	var pairs []string
 	for _, m := range variable.FindAllStringSubmatch(p.Text(gemfile), -1) {
-		p.Note(p.Find(gemfile, "ENV"), "variables choose the gems; if you set one for the program, also add it as ENV to the Dockerfile")
+		p.Note(p.Find(gemfile, "ENV"),
+			"variables choose the gems; if you set one for the program, also add it as ENV to the Dockerfile")
 		value := app.Env[m[1]]
 		if object, is := value.(map[string]any); is {
 			value = object["value"]
@@ -170,7 +174,8 @@ func variables(p *detect.Project) detect.Step {
 // install returns the steps that install the gems and copy the source.
 func install(p *detect.Project, between detect.Step) detect.Step {
 	if !p.Has(lockfile) {
-		p.Note(detect.Place{File: gemfile}, "%s is missing, so the gems are not pinned; run bundle install, and commit it", lockfile)
+		p.Note(detect.Place{File: gemfile}, "%s is missing, so the gems are not pinned; run bundle install, and commit it",
+			lockfile)
 	}
 	text := rubyFile.ReplaceAllString(p.Text(gemfile), "#")
 	dirs := []string{"vendor/cache"}
@@ -178,7 +183,8 @@ func install(p *detect.Project, between detect.Step) detect.Step {
 		dirs = append(dirs, path.Clean(m[1]))
 	}
 	if readsFiles.MatchString(text) || slices.Contains(dirs, ".") {
-		p.Note(detect.Place{File: gemfile}, "it reads other files of the project, so each change of the source installs the gems again")
+		p.Note(detect.Place{File: gemfile},
+			"it reads other files of the project, so each change of the source installs the gems again")
 		return detect.Steps(between, detect.Copy(".", "."), detect.Run("bundle install"))
 	}
 	var copies []detect.Step

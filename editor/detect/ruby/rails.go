@@ -40,7 +40,8 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 	}
 	checkSettings(p, b)
 	var precompile string
-	if _, isAPI := enabled(p, "api_only"); !isAPI && b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
+	if _, isAPI := enabled(p, "api_only"); !isAPI &&
+		b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
 		assets, precompile = p.Assets(false), "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
 	}
 	return assets, detect.Run("mkdir -p log tmp/pids", precompile)
@@ -60,9 +61,12 @@ func checkSettings(p *detect.Project, b bundle) {
 	} else if name := p.First("config/credentials/production.yml.enc", "config/credentials.yml.enc"); name != "" {
 		p.Note(detect.Place{File: name}, "these credentials are empty without their key; if they are used, "+key)
 	}
-	for _, worker := range [][2]string{{"sidekiq", "sidekiq"}, {"solid_queue", "rake solid_queue:start"}, {"good_job", "good_job start"}} {
+	for _, worker := range [][2]string{
+		{"sidekiq", "sidekiq"}, {"solid_queue", "rake solid_queue:start"}, {"good_job", "good_job start"},
+	} {
 		if b.names(worker[0]) && len(p.Processes) == 0 {
-			p.Note(b.direct[worker[0]], "nothing runs the jobs; for that, write a Procfile with web and the line: worker: bundle exec %s", worker[1])
+			p.Note(b.direct[worker[0]],
+				"nothing runs the jobs; for that, write a Procfile with web and the line: worker: bundle exec %s", worker[1])
 		}
 	}
 }

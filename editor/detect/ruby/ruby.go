@@ -31,14 +31,17 @@ func describe(p *detect.Project) *detect.Description {
 	}
 	proposeServices(p, b, d)
 	build, run := b.packages(p)
+	fallback := []string{"ruby", "ruby-dev", "ruby-bundler"}
 	d.Stages = []detect.Stage{
-		{From: "ruby:" + version + "-slim", Name: "base", Fallback: []string{"ruby", "ruby-dev", "ruby-bundler"}, Steps: []detect.Step{
+		{From: "ruby:" + version + "-slim", Name: "base", Fallback: fallback, Steps: []detect.Step{
 			detect.Apt(run...),
-			detect.Env("LANG", "C.UTF-8", "GEM_HOME", gemHome, "BUNDLE_WITHOUT", "development:test"), detect.Env(env...), variables(p),
+			detect.Env("LANG", "C.UTF-8", "GEM_HOME", gemHome, "BUNDLE_WITHOUT", "development:test"), detect.Env(env...),
+			variables(p),
 			detect.Path(gemHome+"/bin", detect.AppDir+"/bin"),
 		}},
 		{From: "base", Name: "build", Steps: []detect.Step{
-			detect.Apt(build...), assets.Setup, detect.AsAppUser(), detect.Run("mkdir $GEM_HOME"), install(p, assets.Install), compile,
+			detect.Apt(build...), assets.Setup, detect.AsAppUser(), detect.Run("mkdir $GEM_HOME"), install(p, assets.Install),
+			compile,
 		}},
 		{From: "base", Steps: []detect.Step{
 			detect.AsAppUser(), detect.CopyFrom("build", gemHome, gemHome), detect.CopyFrom("build", detect.AppDir, "."),
@@ -67,7 +70,9 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 	if all := p.Glob("*.rb"); program == "" && len(all) == 1 {
 		program = all[0]
 	}
-	sinatra := slices.DeleteFunc(p.Search(classicSinatra, ".rb"), func(m detect.Match) bool { return strings.Contains(m.At.File, "/") })
+	sinatra := slices.DeleteFunc(p.Search(classicSinatra, ".rb"), func(m detect.Match) bool {
+		return strings.Contains(m.At.File, "/")
+	})
 	switch {
 	case p.Has("config.ru"):
 		at := slices.IndexFunc(servers, func(s struct{ gem, line string }) bool { return s.gem == "rack" || b.names(s.gem) })

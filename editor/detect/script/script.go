@@ -15,7 +15,8 @@ import (
 // The files that are started if there is no Procfile. Those of browserFiles may also belong to a page.
 var (
 	programFiles = []string{
-		"start.sh", "run.sh", "server.sh", "server.js", "server.mjs", "server.rb", "app.rb", "main.rb", "main.go", "server.go",
+		"start.sh", "run.sh", "server.sh", "server.js", "server.mjs", "server.rb", "app.rb", "main.rb", "main.go",
+		"server.go",
 		"Main.java", "Server.java", "App.java",
 	}
 	browserFiles = []string{"app.js", "index.js", "main.js", "index.mjs", "main.mjs"}
@@ -53,7 +54,8 @@ var (
 	comment   = regexp.MustCompile(`(?m)^\s*#($|[^!].*)`)
 	opensPort = regexp.MustCompile(`(?i)\bport\b|listen|serve|httpd|sinatra|\bnc\b`)
 	// otherManifest matches the files of languages that are not recognised.
-	otherManifest = regexp.MustCompile(`^(Cargo\.toml|mix\.exs|deno\.jsonc?|build\.sbt|project\.clj|deps\.edn|[^/]*\.(csproj|sln|cabal))$`)
+	otherManifest = regexp.MustCompile(`^(Cargo\.toml|mix\.exs|deno\.jsonc?|build\.sbt|project\.clj|` +
+		`deps\.edn|[^/]*\.(csproj|sln|cabal))$`)
 )
 
 func describe(p *detect.Project) *detect.Description {
@@ -71,7 +73,8 @@ func describe(p *detect.Project) *detect.Description {
 		return golang.Describe(p)
 	}
 	if at := slices.IndexFunc(p.Files, otherManifest.MatchString); at >= 0 {
-		p.Fail(detect.Place{File: p.Files[at]}, "this language is not recognised; write a Dockerfile for it, and run roboconf init again")
+		p.Fail(detect.Place{File: p.Files[at]},
+			"this language is not recognised; write a Dockerfile for it, and run roboconf init again")
 	}
 	s := detect.Stage{From: "debian:bookworm-slim", Fallback: []string{}}
 	d.Summary = []string{"Debian 12"}
@@ -97,7 +100,9 @@ func describe(p *detect.Project) *detect.Description {
 }
 
 func (i interpreter) isAmong(words []string) bool {
-	return slices.ContainsFunc(strings.Fields(i.programs), func(program string) bool { return slices.Contains(words, program) })
+	return slices.ContainsFunc(strings.Fields(i.programs), func(program string) bool {
+		return slices.Contains(words, program)
+	})
 }
 
 // startOf returns the line that runs a file.
@@ -110,7 +115,8 @@ func startOf(p *detect.Project, file string) string {
 	return detect.Line("%s %s", cmp.Or(p.Interpreter(file), "bash"), file)
 }
 
-// calledBy returns the words of some commands and of the shell scripts that they name, and the scripts among these words.
+// calledBy returns the words of some commands and of the shell scripts that they name, and the scripts among
+// these words.
 func calledBy(p *detect.Project, lines []string) (words, scripts []string) {
 	for n := 0; n < len(lines); n++ {
 		for _, w := range word.FindAllString(lines[n], -1) {
@@ -130,8 +136,9 @@ func calledBy(p *detect.Project, lines []string) (words, scripts []string) {
 
 var (
 	nodeImport  = regexp.MustCompile(`(?:\brequire\(|\bfrom )["'](@?[a-z][\w-]*)[/"']`)
-	nodeModules = strings.Fields(`assert async_hooks buffer child_process cluster console crypto dgram dns events fs http http2 https
-		module net os path perf_hooks process querystring readline stream string_decoder timers tls tty url util v8 vm worker_threads zlib`)
+	nodeModules = strings.Fields(`assert async_hooks buffer child_process cluster console crypto dgram dns events
+		fs http http2 https module net os path perf_hooks process querystring readline stream string_decoder timers
+		tls tty url util v8 vm worker_threads zlib`)
 	gemImport = regexp.MustCompile(`(?m)^require[ (]+["'](sinatra|webrick|rack|roda|puma|pg|redis|sequel|sqlite3)[/"']`)
 )
 
