@@ -52,9 +52,10 @@ func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progr
 	return i.Tag, has, nil
 }
 
-// usualCertificates leaves only the authorities that Debian ships, because a base that is made of the packages of this
-// host has those of this host. It runs first, because Java copies them when it is installed.
-const usualCertificates = `if [ -d /usr/share/ca-certificates/mozilla ]; then
+// usualDebian mends a base that is made of the packages of this host: it lacks /usr/local, and has the certificate
+// authorities of this host. It runs first, because Java copies them when it is installed.
+const usualDebian = `mkdir -p /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/etc /usr/local/share /usr/local/src
+if [ -d /usr/share/ca-certificates/mozilla ]; then
 	find /etc/ssl/certs -mindepth 1 ! -type d -delete
 	(cd /usr/share/ca-certificates && ls mozilla/*) >/etc/ca-certificates.conf
 	update-ca-certificates --fresh >/dev/null 2>&1

@@ -31,7 +31,12 @@ func (e *Engine) install(ctx context.Context, from string, i Image, progress Pro
 	if err != nil {
 		return err
 	}
-	return errors.Join(w.install(ctx, i, changes, progress), w.close(ctx))
+	err = w.install(ctx, i, changes, progress)
+	// A busy engine takes long to delete many files. It goes on without the request.
+	if closed := w.close(ctx); !errors.Is(closed, context.DeadlineExceeded) {
+		err = errors.Join(err, closed)
+	}
+	return err
 }
 
 // labelBase is the id of the image of the user on which packages were installed.
@@ -72,7 +77,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	script := installScript
 	if i.fallback != nil {
-		script, env = usualCertificates+script, append(env, "RUNTIME="+i.fallback.runtime())
+		script, env = usualDebian+script, append(env, "RUNTIME="+i.fallback.runtime())
 	}
 	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {

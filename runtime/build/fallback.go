@@ -56,7 +56,7 @@ if command -v npm >/dev/null && ! command -v yarn >/dev/null; then npm install -
 // goScript replaces the Go of Debian with the newest release that matches a pattern. The command go downloads it, and
 // verifies it with the checksum database. A module has no modes and no further go.mod, so the script restores them as
 // Exec in cmd/go/internal/toolchain does.
-const goScript = `export GOPATH=$HOME/go GOFLAGS=-modcacherw GONOSUMDB=none GONOPROXY=none
+const goScript = `export GOPATH=/usr/local/download GOFLAGS=-modcacherw GONOSUMDB=none GONOPROXY=none
 [ "${GOSUMDB-}" != off ] || unset GOSUMDB
 cd "$HOME"
 releases=$(go list -m -versions golang.org/toolchain)
@@ -65,6 +65,7 @@ release=$(printf '%%s\n' $releases | grep -xE "v0\.0\.1-go%s\.linux-$(go env GOA
 echo "downloading golang.org/toolchain@$release"
 go mod download "golang.org/toolchain@$release"
 mv "$GOPATH/pkg/mod/golang.org/toolchain@$release" /usr/local/go
+rm -rf "$GOPATH"
 chmod -R a+rX /usr/local/go
 chmod -R a+x /usr/local/go/bin /usr/local/go/pkg/tool
 find /usr/local/go -name _go.mod -execdir cp _go.mod go.mod ';'
