@@ -2,7 +2,6 @@ package docker
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -27,8 +26,6 @@ type Fallback struct {
 	Files func(dir string) (map[string][]byte, error)
 }
 
-func (f Fallback) runtime() string { return append(slices.Clip(f.Packages), "")[0] }
-
 // labelFallback is the last line of Fallback.Script.
 const labelFallback = "rbc.fallback"
 
@@ -37,7 +34,7 @@ func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progr
 	base := Base()
 	i := base.With(append([]string{"ca-certificates"}, f.Packages...))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, i.Packages, f.Script, f.Env))
-	first := strings.ReplaceAll(cmp.Or(f.runtime(), "debian"), "+", "x")
+	first := strings.ReplaceAll(append(slices.Clip(f.Packages), "debian")[0], "+", "x")
 	i.Tag, i.fallback = fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4]), &f
 	if _, err := e.Prepare(ctx, i, progress); err != nil {
 		return "", "", err

@@ -62,6 +62,11 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	if err != nil {
 		return err
 	}
+	script := installScript
+	if i.fallback != nil { // Node of another repository, for example, conflicts with the npm of Debian
+		way.KeepMirrors()
+		script = usualDebian + script
+	}
 	archive, err := way.Archive()
 	if err != nil {
 		return err
@@ -74,10 +79,6 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	env := append(slices.Clone(way.Env), "RELEASE="+way.Release, "PACKAGES="+strings.Join(i.Packages, " "))
 	if i.ofHost() { // a base made of this host's packages may lack some of these
 		env = append(env, "USUAL="+strings.Join(hostimage.Minimal, " "))
-	}
-	script := installScript
-	if i.fallback != nil {
-		script, env = usualDebian+script, append(env, "RUNTIME="+i.fallback.runtime())
 	}
 	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
@@ -141,11 +142,6 @@ mkdir -p /usr/share/man/man1 /usr/share/man/man8
 lacks() { for p in $PACKAGES; do [ "$(dpkg-query -W -f '${db:Status-Status}' $p 2>/dev/null)" = installed ] || return 0; done; return 1; }
 if lacks; then
 	apt-get -q -o APT::Status-Fd=1 update || true # one mirror of several may be gone
-	# A runtime from another repository has parts in it that Debian packs apart, and conflicts with those.
-	fits() { apt-get -s install -- "$@" >/dev/null 2>&1; }
-	if [ "$RUNTIME" ] && ! fits $PACKAGES; then
-		PACKAGES=$(for p in $PACKAGES; do if fits $RUNTIME $p || ! fits $p; then echo $p; fi; done)
-	fi
 	apt-get -q -o APT::Status-Fd=1 install -- $PACKAGES $USUAL
 	# What is known of the image's own mirrors stays: packages can be installed without an update first, as on any server.
 	for list in $(env -u APT_CONFIG apt-get indextargets --format '$(FILENAME)' 'Created-By: Packages'); do

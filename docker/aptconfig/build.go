@@ -15,31 +15,35 @@ const (
 	SameRelease = "same.conf"
 )
 
-// ForBuild returns the settings for a step of a Dockerfile, which change only how apt downloads. Repositories with
-// other suites than those of the release are left out, so that the step installs the same packages on each host.
-// certificates is the file with the authorities in the container.
-func (w *Config) ForBuild(certificates string) *Config {
-	c := &Config{Release: w.Release, Env: w.Env, files: map[string]string{}}
-	maps.Copy(c.files, w.files)
+// KeepMirrors removes the files of sources without a suite of the release, so that each host installs the same packages.
+// It removes nothing and returns false if no file has one.
+func (w *Config) KeepMirrors() (found bool) {
 	_, codename, _ := strings.Cut(w.Release, " ")
-	suite, mirrors := regexp.MustCompile(`(?m)^[^#\n]*[ \t]`+regexp.QuoteMeta(codename)+`(-\w+)?(\s|$)`), 0
+	suite := regexp.MustCompile(`(?m)^[^#\n]*[ \t]` + regexp.QuoteMeta(codename) + `(-\w+)?(\s|$)`)
 	for name, text := range w.files {
-		if isSource(name) && suite.MatchString(text) {
-			mirrors++
-		} else if isSource(name) || name == "apt.conf" || "/"+name == bundle && !strings.Contains(w.own, bundle) {
-			delete(c.files, name)
-		}
+		found = found || isSource(name) && suite.MatchString(text)
 	}
+	maps.DeleteFunc(w.files, func(name, text string) bool { return found && isSource(name) && !suite.MatchString(text) })
+	return found
+}
+
+// ForBuild returns the settings for a step of a Dockerfile, which change only how apt downloads. certificates is the
+// file with the authorities in the container.
+func (w *Config) ForBuild(certificates string) *Config {
+	c := &Config{Release: w.Release, files: maps.Clone(w.files), own: w.own}
+	mirrors := c.KeepMirrors()
+	maps.DeleteFunc(c.files, func(name, _ string) bool {
+		return isSource(name) && !mirrors || name == "apt.conf" || "/"+name == bundle && !strings.Contains(w.own, bundle)
+	})
 	options := func(names ...string) (text string) { // pairs of an option of apt.conf(5) and its default
 		for n := 0; n < len(names); n += 2 {
 			text += fmt.Sprintf("Dir::Etc::%s \"%s/etc/apt/%s\";\n", names[n], w.dir, names[n+1])
 		}
 		return text
 	}
-	c.own = w.own
 	c.files[AnyRelease] = fmt.Sprintf("Acquire::https::CaInfo %q;\n", certificates) + w.own +
 		options("netrc", "auth.conf", "netrcparts", "auth.conf.d")
-	if c.files[SameRelease] = c.files[AnyRelease]; mirrors > 0 {
+	if c.files[SameRelease] = c.files[AnyRelease]; mirrors {
 		c.files[SameRelease] += options("sourcelist", "sources.list", "sourceparts", "sources.list.d",
 			"trusted", "trusted.gpg", "trustedparts", "trusted.gpg.d")
 	}
