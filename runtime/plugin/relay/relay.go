@@ -1,0 +1,190 @@
+// Package relay passes TCP connections on to another address of the same machine.
+package relay
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+)
+
+const (
+	bufferSize  = 16 << 10              // for each direction of a connection
+	acceptPause = 50 * time.Millisecond // after an error, such as a lack of descriptors
+)
+
+// Relay is a set of listening sockets with their connections. The zero value has none.
+type Relay struct {
+	mu        sync.Mutex
+	target    netip.AddrPort
+	listeners map[netip.AddrPort]*net.TCPListener
+	links     map[*link]bool
+	accepting sync.WaitGroup
+	copying   sync.WaitGroup
+}
+
+// link is the connection of one client.
+type link struct {
+	cancel   context.CancelFunc
+	answered chan struct{} // closed when the client has been sent all that the target wrote
+}
+
+// Listen makes the relay listen at exactly these addresses. It returns an error unless those of IPv4 could be opened;
+// one of IPv6 may be tentative, or belong to a target that accepts only IPv6 (ipv6(7), IPV6_V6ONLY).
+func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.target = target
+	if r.listeners == nil {
+		r.listeners, r.links = map[netip.AddrPort]*net.TCPListener{}, map[*link]bool{}
+	}
+	for at, l := range r.listeners {
+		if !slices.Contains(addresses, at) {
+			_ = l.Close() // nothing is lost but the connections that wait
+			delete(r.listeners, at)
+		}
+	}
+	for _, at := range addresses {
+		if r.listeners[at] != nil {
+			continue
+		}
+		if l, failed := net.ListenTCP("tcp", net.TCPAddrFromAddrPort(at)); failed == nil {
+			r.listeners[at] = l
+			r.accepting.Go(func() { r.accept(l) })
+		} else if at.Addr().Is4() && err == nil {
+			err = failed
+		}
+	}
+	return err
+}
+
+// Pause frees the addresses until the next Listen. Open connections go on.
+func (r *Relay) Pause() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, l := range r.listeners {
+		_ = l.Close() // as in Listen
+	}
+	clear(r.listeners)
+}
+
+// Close frees the addresses, and ends each connection when its client has got the rest of the answer, or when the
+// context ends. It must not run beside Listen.
+func (r *Relay) Close(ctx context.Context) {
+	r.Pause()
+	r.accepting.Wait()
+	r.mu.Lock()
+	var links []*link
+	for l := range r.links {
+		links = append(links, l)
+	}
+	r.mu.Unlock()
+	for _, l := range links {
+		select {
+		case <-l.answered:
+		case <-ctx.Done():
+		}
+		l.cancel()
+	}
+	r.copying.Wait()
+}
+
+func (r *Relay) accept(listener *net.TCPListener) {
+	for {
+		client, err := listener.AcceptTCP()
+		if errors.Is(err, net.ErrClosed) {
+			return
+		} else if err != nil {
+			time.Sleep(acceptPause)
+			continue
+		}
+		ctx, cancel := context.WithCancel(context.Background())
+		l := &link{cancel, make(chan struct{})}
+		r.mu.Lock()
+		target := r.target
+		r.links[l] = true
+		r.mu.Unlock()
+		r.copying.Go(func() {
+			r.serve(ctx, client, target, l.answered)
+			cancel()
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			delete(r.links, l)
+		})
+	}
+}
+
+// serve copies both directions of a connection until both have ended.
+func (r *Relay) serve(ctx context.Context, client *net.TCPConn, target netip.AddrPort, answered chan struct{}) {
+	defer client.Close()
+	// Programs trust clients with a loopback address, so the connection comes from the address that the client called.
+	var from netip.AddrPort
+	if called := client.LocalAddr().(*net.TCPAddr).AddrPort().Addr().Unmap(); called.Is4() == target.Addr().Is4() {
+		from = netip.AddrPortFrom(called, 0)
+	}
+	server, err := dial(ctx, from, target)
+	if err != nil {
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			r.Pause() // balancers try another server after a refusal, but not after a reset
+		}
+		reset(client)
+		close(answered)
+		return
+	}
+	defer server.Close()
+	defer context.AfterFunc(ctx, func() {
+		select {
+		case <-answered:
+			_ = client.Close() // the kernel sends the rest
+		default:
+			reset(client)
+		}
+		_ = server.Close()
+	})()
+	var request sync.WaitGroup
+	request.Go(func() { pass(server, client) })
+	pass(client, server)
+	close(answered)
+	request.Wait()
+}
+
+// dial connects from an address, or from any if that one is not valid.
+func dial(ctx context.Context, from, to netip.AddrPort) (*net.TCPConn, error) {
+	d := net.Dialer{Control: lateSourcePort}
+	if from.IsValid() {
+		d.LocalAddr = net.TCPAddrFromAddrPort(from)
+	}
+	c, err := d.DialContext(ctx, "tcp", to.String())
+	if err != nil {
+		return nil, err
+	}
+	return c.(*net.TCPConn), nil
+}
+
+// pass copies one direction, and passes its end on: a close as a close of that direction, an error as a reset.
+func pass(to, from *net.TCPConn) {
+	buffer := make([]byte, bufferSize) // io.Copy would hold a pipe for each direction
+	for {
+		n, err := from.Read(buffer)
+		if n > 0 {
+			if _, err := to.Write(buffer[:n]); err != nil {
+				return // the other direction still has to read what that side sent before
+			}
+		}
+		if err == io.EOF {
+			_ = to.CloseWrite() // it may have ended
+			return
+		} else if err != nil {
+			reset(to)
+			return
+		}
+	}
+}
+
+// reset ends a connection so that its peer sees an error, and does not take a part of an answer for all of it.
+func reset(c *net.TCPConn) { _, _ = c.SetLinger(0), c.Close() } // it may be closed already
