@@ -386,9 +386,12 @@ func imageMayStart(st manager.Status, list []manager.Status) bool {
 	if f.Operation == lifecycle.Unready {
 		return false
 	}
-	return st.State.Transitive() || f.Retried() || !f.Next.IsZero() && slices.ContainsFunc(list, func(other manager.Status) bool {
-		return other.State == lifecycle.DeployedStarted && other.Since.After(f.Time.Add(-time.Second))
-	})
+	// Tries that follow by themselves do not count, because one of several failing programs is always in one.
+	again := st.State == lifecycle.Starting && st.Crashes > 0 && !f.Next.IsZero()
+	return st.State.Transitive() && !again || f.Retried() ||
+		!f.Next.IsZero() && slices.ContainsFunc(list, func(other manager.Status) bool {
+			return other.State == lifecycle.DeployedStarted && other.Since.After(f.Time.Add(-time.Second))
+		})
 }
 
 // arriving reports whether an instance only waits for imports that started instances export.

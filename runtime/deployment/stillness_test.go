@@ -42,3 +42,16 @@ func TestImportsOnTheirWay(t *testing.T) {
 		}
 	}
 }
+
+// Of two programs that keep failing, one may always be in its next try.
+func TestEndlessTriesAreNoProgress(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	f := &lifecycle.Failure{Time: now, Next: now, Operation: "start", Tries: 6, Persistent: true}
+	again := manager.Status{State: lifecycle.Starting, Failure: f, Crashes: 6}
+	requested := manager.Status{State: lifecycle.Starting, Failure: f}
+	database := manager.Status{State: lifecycle.DeployedStarted, Since: now}
+	if imageMayStart(again, nil) || !imageMayStart(requested, nil) || !imageMayStart(again, []manager.Status{database}) {
+		t.Error("only a requested try, or one after the start of another instance, is waited for")
+	}
+}
