@@ -78,7 +78,7 @@ func failureMessage(s manager.Status) pane.Tell {
 	default:
 		tell.Text = fmt.Sprintf("%s of %s failed: %s", f.Operation, s.Path, f.Message)
 	}
-	if f.Cause.Output != "" {
+	if f.Output() != "" {
 		tell.Text += "  " + sanitize.Plain(f.Cause.Output)
 	}
 	if pane.RecipeFailed(s) {

@@ -291,6 +291,9 @@ func addressDetails(i api.Instance) string {
 // conditionDetails says why an instance has failed, drains or is outdated, and its part in a rollout.
 func conditionDetails(i api.Instance) string {
 	var parts []string
+	if namesCause(i.Problem, i.Cause) {
+		i.Cause.Output = ""
+	}
 	switch {
 	case i.Problem == "" && i.Details == "" && i.Crashes > 1:
 		parts = append(parts, fmt.Sprintf("%d crashes", i.Crashes))

@@ -215,7 +215,9 @@ func (w *upWriter) change(at string, e feed.Event) {
 		text = fmt.Sprintf("%s %s is still %s  %s", at, e.Path, to, e.Cause)
 	}
 	if fresh {
-		if why := failureOf(e.Failure); e.Failure.Message != e.Cause && why != " ("+e.Cause+")" {
+		told := e.Failure.Message == e.Cause ||
+			namesCause(e.Cause, e.Failure.Cause) && strings.Contains(e.Cause, e.Failure.Message)
+		if why := failureOf(e.Failure); !told && why != " ("+e.Cause+")" {
 			text += why
 		}
 		printed := ""
@@ -259,7 +261,7 @@ func withoutPath(failure, path string) string {
 func failureOf(f *lifecycle.Failure) string {
 	text := " (" + f.String()
 	code, short := fmt.Sprintf("exit code %d", f.ExitCode), fmt.Sprintf("exit %d", f.ExitCode)
-	if f.ExitCode != 0 && !strings.Contains(f.Message, code) && f.Message != short {
+	if f.ExitCode != 0 && !strings.Contains(f.Message, code) && !strings.Contains(f.Message, short) {
 		text += ", " + code
 	}
 	return text + ")"
@@ -290,11 +292,23 @@ func (w *upWriter) stuck(st api.Status) {
 	if st.Environment != "" {
 		text, rest = failedMachines(list)
 	}
+	last := ""
 	for _, i := range rest {
+		if namesCause(i.Problem, i.Cause) { // its line says all, so the output ends with it
+			text += lastOutput(w.of, i.Path, i.Output)
+			i.Waits, i.Advice, i.Output = nil, nil, nil
+			last += notStarted(w.of, i)
+			continue
+		}
 		i.Waits = briefly(i.Waits, list)
 		text += notStarted(w.of, i)
 	}
-	_, _ = io.WriteString(w.s.out, text+troubleText(st, w.of, true))
+	_, _ = io.WriteString(w.s.out, text+troubleText(st, w.of, true)+last)
+}
+
+// namesCause reports whether the text of a failure has the line of its cause, as for the program of an image.
+func namesCause(failure string, c lifecycle.Cause) bool {
+	return c.Output != "" && strings.Contains(failure, c.Output)
 }
 
 // failedMachines tells the failure that several machines share once. rest has neither them nor what is on them.

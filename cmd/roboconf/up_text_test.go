@@ -82,6 +82,22 @@ func TestUpTellsReasonsOnce(t *testing.T) {
 	}
 }
 
+func TestUpEndsWithTheCause(t *testing.T) {
+	var out bytes.Buffer
+	newUpWriter(streams{out: &out, err: &out}, selector{}, "text").stuck(api.Status{Instances: []api.Instance{
+		{
+			Path: "/api", State: lifecycle.DeployedStopped, Problem: "start: ended with KeyError (exit 1)",
+			Cause: lifecycle.Cause{Output: "KeyError"}, Output: []string{"KeyError", "bye"},
+			Waits: []string{"it has failed"},
+		},
+		{Path: "/front", State: lifecycle.Unresolved},
+	}})
+	const want = "  bye\n/front is unresolved\n/api is stopped: start: ended with KeyError (exit 1)\n"
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("%s\nwant\n%s", out.String(), want)
+	}
+}
+
 // timeout(1) sends its signal twice within a moment. Only what comes later is a second Ctrl-C.
 func TestOneSignalSentTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

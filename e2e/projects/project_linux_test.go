@@ -129,15 +129,24 @@ func (p *project) expect(text string, patterns ...string) {
 // get sends one request, without a retry.
 func (p *project) get(path string) string {
 	p.t.Helper()
+	text, err := p.request(path)
+	p.must(err)
+	return text
+}
+
+// request returns the text of a page with the status 200.
+func (p *project) request(path string) (string, error) {
 	client := http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}}
 	answer, err := client.Get(fmt.Sprintf("http://127.0.0.1:%d%s", p.port, path))
-	p.must(err)
+	if err != nil {
+		return "", err
+	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
-	if p.must(err); answer.StatusCode != http.StatusOK {
-		p.t.Fatalf("GET %s: %s", path, answer.Status)
+	if err == nil && answer.StatusCode != http.StatusOK {
+		err = fmt.Errorf("GET %s: %s", path, answer.Status)
 	}
-	return strings.TrimSpace(string(text))
+	return strings.TrimSpace(string(text)), err
 }
 
 // container returns the id of the container of a machine.

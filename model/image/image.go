@@ -58,6 +58,7 @@ const (
 	KeyStartAfter          = "start-after"
 	KeyRestart             = "restart"
 	KeyWeb                 = "web" // see ParseWeb
+	KeyWebHost             = "web.host"
 )
 
 // The keys of the container.

@@ -37,7 +37,7 @@ func Keys() []properties.Key {
 		key(KeyHealthRetries, properties.Integer(0, 1_000_000)), key(KeyHealthStartPeriod, duration),
 		key(KeyHealthStartInterval, duration),
 		key(KeyFile, source(FromFile, FromVariable, FromText)), key(KeyFileOwner, User), key(KeyFileMode, mode),
-		key(KeyStartAfter, nil), key(KeyVariableFiles, nil), key(KeyWeb, web),
+		key(KeyStartAfter, nil), key(KeyVariableFiles, nil), key(KeyWeb, web), key(KeyWebHost, word),
 		key(KeyPorts, each(port)), key(KeyVolumes, each(volume)), key(KeyHostname, word), key(KeyAliases, each(word)),
 		key(KeyLabel, nil), key(KeyOption, nil),
 	}

@@ -55,10 +55,10 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	a.current = a.startRequest(in.path)
 	switch {
 	case e.State == ServiceReady && in.process != processReady:
-		a.serviceReady(i)
+		a.serviceReady(i, e.Note)
 	case e.State == ServiceFinished:
 		a.serviceFinished(i)
-	case e.State == ServiceUnready && in.process == processStarting && a.policy(i).Image:
+	case e.State == ServiceUnready && a.policy(i).Image && (in.process == processStarting || in.otherwiseUnready(e)):
 		// It goes on, because an interrupted first start of a database leaves data that count as initialised.
 		in.process, in.problem, a.dirty = processUnready, a.serviceFailure(lifecycle.Unready, e), true
 		a.notify(i, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message})
@@ -72,11 +72,16 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	a.current = inHand
 }
 
+// otherwiseUnready reports whether a process that is not ready has got another reason.
+func (in *instance) otherwiseUnready(e ServiceChanged) bool {
+	return in.process == processUnready && in.failedIn(lifecycle.Unready) && in.problem.Message != e.Error
+}
+
 func (a *Agent) runsRecipe(i int32, op lifecycle.Operation) bool {
 	return a.running.id != 0 && a.running.inst == i && a.running.op == op
 }
 
-func (a *Agent) serviceReady(i int32) {
+func (a *Agent) serviceReady(i int32, note string) {
 	in := &a.insts[i]
 	if in.process == processStarting {
 		in.since = a.now
@@ -85,7 +90,7 @@ func (a *Agent) serviceReady(i int32) {
 		in.problem = nil
 	}
 	in.process = processReady
-	a.serve(i, message.Why{Kind: message.WhyReady})
+	a.serve(i, message.Why{Kind: message.WhyReady, Detail: note})
 }
 
 // serviceFinished handles the expected end of a program. Its instance is then like a job that has succeeded.
@@ -125,7 +130,7 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 			in.process = noProcess
 		}
 	}
-	why := message.Why{Kind: message.WhyFailed, Detail: operation, Then: a.scheduleRetry(i, true)}
+	why := message.Why{Kind: message.WhyFailed, Detail: operation, Then: a.scheduleRetry(i, !e.Final)}
 	if operation == lifecycle.Crashed {
 		why.Kind, why.Detail = message.WhyCrashed, in.problem.Message
 	}

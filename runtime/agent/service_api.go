@@ -29,6 +29,8 @@ type ServiceChanged struct {
 	ExitCode int             `json:",omitempty"`
 	Error    string          `json:",omitempty"` // "exit 1", "killed by SIGKILL", "port 8080: connection refused"
 	Cause    lifecycle.Cause `json:",omitzero"`
+	Note     string          `json:",omitempty"` // for the user, with ServiceReady
+	Final    bool            `json:",omitempty"` // with ServiceExited: another start would end in the same way
 }
 
 // ServiceOutput is an event: a service printed complete lines. The effect handler limits the amount.

@@ -350,3 +350,36 @@ func TestDrain(t *testing.T) {
 	x.wantExports(1, 0)
 	x.wantOutcome(x.ask(&message.InstanceDrain{Path: "/vm/unknown"}), message.Rejected)
 }
+
+func TestFinalEndIsNotTriedAgain(t *testing.T) {
+	for final, want := range map[bool]lifecycle.State{false: lifecycle.Unresolved, true: lifecycle.DeployedStopped} {
+		x := newSite(t, site(1, "serve", "80"))
+		x.request(server, lifecycle.DeployedStarted)
+		x.finish()
+		x.do(ServiceChanged{Path: server, State: ServiceExited, Error: "exit 0", Final: final})
+		x.status(server, want)
+	}
+}
+
+func TestImageTellsEachNewReasonOnce(t *testing.T) {
+	m, p := site(1, "", "80"), model.ServicePolicy
+	p.Run, p.Image = model.RunImage, true
+	m.Graph = m.Graph.WithPolicies(map[string]model.Policy{"Server": p})
+	x := newSite(t, m)
+	x.request(server, lifecycle.DeployedStarted)
+	x.finish()
+	x.taken()
+	for _, reason := range []string{"no port", "no port", "status 500"} {
+		x.do(ServiceChanged{Path: server, State: ServiceUnready, Error: reason})
+	}
+	x.do(ServiceChanged{Path: server, State: ServiceReady, Note: "relayed"})
+	var got []string
+	for _, c := range sent[*message.InstanceChanged](x) {
+		if c.Path == server {
+			got = append(got, c.Why.String())
+		}
+	}
+	if want := []string{"not ready: no port", "not ready: status 500", "ready: relayed"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -110,6 +110,16 @@ func TestTheHealthCheckIsMergedByField(t *testing.T) {
 	}
 }
 
+func TestTheWebPort(t *testing.T) {
+	for keys, want := range map[string]*program.Web{
+		"": nil, "web = 80": {Port: 80, Path: "/", Host: "localhost:80"},
+		"web = 80/up\nweb.host = ${H:-shop.example.com}": {Port: 80, Path: "/up", Host: "shop.example.com"},
+	} {
+		p, _ := newFixture(t, texts{"web": "image = a\n" + keys}, nil).program()
+		same(t, keys, p.Web, want)
+	}
+}
+
 func TestThePropertiesOfAMachine(t *testing.T) {
 	f := newFixture(t, texts{"web": "image = a\nports = ${P:-8080}:80, 53/udp\nhostname = h\naliases = y, x\n" +
 		"label.a.b = c\nvolumes = ./src:/app:ro, /app/node_modules, data:/db:nocopy\noption.tmpfs = /tmp\n"}, nil)
@@ -146,6 +156,8 @@ func TestAMistakeHasItsLine(t *testing.T) {
 	for key, want := range map[string]string{
 		"env.A = ${A:?ask Ann}":    "ask Ann",
 		"ports = ${P:-x}:80":       `"x:80" is not`,
+		"web = ${P:-x}":            `"x" is not PORT`,
+		"web.host = a/b\nweb = 80": "no host name",
 		"env-files = .env":         "cp .env.example .env",
 		"build.dockerfile = other": "other does not exist",
 		"health.retries = ${N:-x}": "invalid syntax",

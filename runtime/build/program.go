@@ -3,6 +3,7 @@ package build
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"path"
@@ -29,6 +30,7 @@ const (
 var (
 	defaultShell = []string{"/bin/sh", "-c"}
 	account      = regexp.MustCompile(`^[\w.$@-]*(:[\w.$@-]*)?$`)
+	webHost      = regexp.MustCompile(`^\w[\w.-]*(:\d+)?$`)
 	signalName   = regexp.MustCompile(`^[A-Za-z0-9+-]*$`)
 )
 
@@ -48,6 +50,7 @@ func (c *component) readProgram() {
 	p.Always = c.value(image.KeyRestart) == image.RestartAlways
 	c.readEnv()
 	c.readHealth()
+	c.readWeb()
 	for _, name := range c.names(image.KeyFile) {
 		p.Files = append(p.Files, c.file(name))
 	}
@@ -112,6 +115,22 @@ func (c *component) readHealth() {
 		}
 	}
 	h.Retries = parsed(c, image.KeyHealthRetries, func(text string) (int, error) { return number(text, 10, 30) })
+}
+
+func (c *component) readWeb() {
+	text := c.value(image.KeyWeb)
+	if text == "" {
+		return
+	}
+	port, page, err := image.ParseWeb(text)
+	if err != nil {
+		c.fail(image.KeyWeb, "%q %w", text, err)
+	}
+	host := cmp.Or(c.value(image.KeyWebHost), fmt.Sprint("localhost:", port))
+	if !webHost.MatchString(host) {
+		c.fail(image.KeyWebHost, "%q is no host name, such as shop.example.com", host)
+	}
+	c.program.Web, c.program.Ports = &program.Web{Port: port, Path: page, Host: host}, append(c.program.Ports, port)
 }
 
 // number parses a number without a sign that has at most some bits.

@@ -377,7 +377,7 @@ func (w *why) failure(s *manager.Status) []Reason {
 		w.advise(Advice{Verb: LookInto, Path: s.Path})
 	}
 	list := []Reason{{Code: Failed, Path: s.Path, State: s.State, Fail: s.Failure}}
-	if s.Failure.Cause.Output != "" {
+	if s.Failure.Output() != "" {
 		list[0].Behind = []Reason{{Code: Printed, Path: s.Path, State: s.State, Fail: s.Failure}}
 	}
 	if s.Crashes > 1 {

@@ -174,7 +174,7 @@ func (p *Present) Summary(s manager.Status) Summary {
 	case s.Unknown || s.Unreachable != nil && !s.Machine:
 		sum.Reasons = []string{Doubt(s)}
 	case Failing(s) && s.Failure != nil:
-		sum.Reasons, sum.Output = p.failureWords(s), s.Failure.Cause.Output
+		sum.Reasons, sum.Output = p.failureWords(s), s.Failure.Output()
 	default:
 		sum.Reasons = p.progressWords(&s)
 	}

@@ -219,6 +219,14 @@ func (f *Failure) String() string {
 	return text
 }
 
+// Output returns the line of its cause; "" if its message has that line.
+func (f *Failure) Output() string {
+	if strings.Contains(f.Message, f.Cause.Output) {
+		return ""
+	}
+	return f.Cause.Output
+}
+
 // Again describes what follows a failed start: "next try in 10s, 2 of 5" or "tried 5 times"; "" when there is no
 // retry.
 func (f *Failure) Again(now time.Time) string {

@@ -158,7 +158,7 @@ func (a *app) obstacle(i int32, state lifecycle.State, since time.Time) (err err
 }
 
 func (n *node) failureError() error {
-	if n.failure.Cause.Output == "" {
+	if n.failure.Output() == "" {
 		return fmt.Errorf("%s: %s", n.path, n.failure)
 	}
 	return fmt.Errorf("%s: %s; %s", n.path, n.failure, n.failure.Cause.Output)

@@ -98,7 +98,7 @@ func (w world) health(i int32) reaction.Progress {
 	p := reaction.Progress{Health: reaction.Stopped, Since: n.since, Reason: n.path + " is " + n.state.Word()}
 	if n.failure != nil {
 		p.Reason = fmt.Sprintf("%s: %s", n.path, n.failure)
-		if output := n.failure.Cause.Output; output != "" {
+		if output := n.failure.Output(); output != "" {
 			p.Reason = oneLine(p.Reason + "; " + output)
 		}
 	}

@@ -31,7 +31,7 @@ const (
 	WhyReport        WhyKind = "report"         // the manager requested the status
 	WhyCrashed       WhyKind = "crashed"        // its service ended by itself, as Detail says
 	WhyUnready       WhyKind = "unready"        // its service fails its check, as Detail says
-	WhyReady         WhyKind = "ready"          // its service passes its check
+	WhyReady         WhyKind = "ready"          // its service passes its check; Detail may have a note
 	WhyFinished      WhyKind = "finished"       // the program of its image has ended with exit code 0
 	WhyUpgrade       WhyKind = "upgrade"        // it got another version, by the Upgrade in Detail
 	WhyRetry         WhyKind = "retry"          // a failed start is tried again
@@ -80,6 +80,10 @@ func (w Why) rare() string {
 		return "crashed: " + w.Detail
 	case WhyUnready:
 		return "not ready: " + w.Detail
+	case WhyReady:
+		if w.Detail != "" {
+			return "ready: " + w.Detail
+		}
 	case WhyFinished:
 		return "its program has ended with exit code 0"
 	case WhyUpgrade:

@@ -23,6 +23,7 @@ const (
 )
 
 // imagesProject has a pulled image with one file, which passes connections on to a built one with busybox.
+// That one listens elsewhere than it should, so its agent relays its web port.
 var imagesProject = map[string]string{
 	"store.env": "API_TOKEN=sealed-value\n",
 	"front/Dockerfile": "FROM scratch\nCOPY busybox /nc\n" +
@@ -33,7 +34,7 @@ RUN ["/bin/busybox", "sh", "-c", "busybox --install -s /bin && mkdir /data /root
 USER 1000
 WORKDIR /data
 ENV VERSION=first
-CMD echo $VERSION $(id -u) $PWD $(hostname) $API_TOKEN >>log && exec httpd -f -p 8080
+CMD echo $VERSION $(id -u) $PWD $(hostname) $API_TOKEN >>log && exec httpd -f -p 127.0.0.1:5000
 `,
 	"roboconf/descriptor/application.properties": "name = images\nversion = 1.0\ndsl-id = roboconf-1.0\n" +
 		"graph-entry-point = main.graph\ninstance-entry-point = main.instances\n",
@@ -44,7 +45,7 @@ CMD echo $VERSION $(id -u) $PWD $(hostname) $API_TOKEN >>log && exec httpd -f -p
 		"instance of StoreVM {\nname: store;\ninstance of Store {\nname: store;\n}\n}\n",
 	"roboconf/graph/Front/recipe.properties": "image = " + frontImage + "\nports = 8091:8090\nstop-signal = SIGKILL\n",
 	"roboconf/" + storeRecipe: "build = store\nvolumes = data:/data\n" +
-		"aliases = files\nenv-files = store.env\n",
+		"aliases = files\nenv-files = store.env\nweb = 8080\n",
 }
 
 // ImageFacts is what differs between the engines in Images.

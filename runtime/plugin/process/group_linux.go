@@ -23,6 +23,7 @@ type member struct {
 	started                     string // clock ticks since the boot
 	blocked, caught             int    // a bit for each signal that is blocked, or has a handler
 	status                      int    // of a zombie, as wait(2) has it
+	ticks                       int    // of processor time, with that of reaped children
 }
 
 // runs reports whether a process has not ended. Its first thread is a zombie already while the others end, and they
@@ -105,6 +106,7 @@ func lookup(pid int) (member, bool) {
 		pid: pid, name: text[begin+1 : end], state: fields[0][0], parent: number(4), group: number(5),
 		session: number(6), threads: number(20), started: fields[19],
 		blocked: number(32), caught: number(34), status: number(52),
+		ticks: number(14) + number(15) + number(16) + number(17),
 	}, true
 }
 

@@ -44,6 +44,15 @@ type Program struct {
 	// Ports are the TCP ports that it should listen on. Without Health, it is ready when one of them accepts connections.
 	Ports []uint16 `json:"ports,omitempty"`
 	Files []File   `json:"files,omitempty"`
+	Web   *Web     `json:"web,omitempty"`
+}
+
+// Web says how a program should serve HTTP. The agent relays the port to where the program really listens.
+type Web struct {
+	Port uint16 `json:"port"`
+	// Path and Host are those of the request whose answer shows that the program is ready, unless it has another check.
+	Path string `json:"path"`
+	Host string `json:"host"`
 }
 
 // Health is a health check, with the meaning that it has in a Dockerfile. All defaults are filled in.

@@ -152,6 +152,9 @@ func (v *service) checkImage(ctx context.Context) {
 		}
 		o := observation{age: now.Sub(rec.Began), silence: now.Sub(printedAt), idle: now.Sub(busyAt)}
 		o.reachable, o.elsewhere = openPorts(r.program.Ports)
+		if want.web() != nil {
+			o.reachable = v.web.current().err == nil
+		}
 		if due, counts := r.dueCheck(o); due {
 			err := want.image.checkHealth(ctx)
 			r.checkEnded(time.Since(rec.Began), err, counts)
@@ -161,7 +164,7 @@ func (v *service) checkImage(ctx context.Context) {
 		case ctx.Err() != nil || !v.daemon.Alive():
 			return
 		case state == agent.ServiceReady:
-			v.set(agent.ServiceChanged{Path: v.path, State: state})
+			v.set(v.ready())
 		case state == agent.ServiceUnready:
 			v.set(v.unready(err))
 		case err != nil && !hinted && o.age > hintAfter:

@@ -37,11 +37,14 @@ func (k *checker) check(ctx context.Context) error {
 	want, rec := k.v.current()
 	ready := want.call.View.Policy.Ready
 	port, err := want.port()
+	web, route := want.web(), k.v.web.current()
 	switch {
 	case err != nil:
 		return err
 	case ready.Kind == model.ReadyNone:
 		return nil
+	case web != nil && route.err != nil:
+		return route.err
 	case ready.Kind == model.ReadyExec:
 		return want.exec(ctx, ready.Arg)
 	case port == 0:
@@ -51,7 +54,12 @@ func (k *checker) check(ctx context.Context) error {
 		}
 		return ctx.Err()
 	}
-	if err := k.listens(ctx, port, rec.Foreign); err != nil || ready.Kind != model.ReadyHTTP {
+	if web != nil && port == web.Port {
+		k.own = route.target
+	} else {
+		err = k.listens(ctx, port, rec.Foreign)
+	}
+	if err != nil || ready.Kind != model.ReadyHTTP {
 		return err
 	}
 	path := "/" + strings.TrimPrefix(want.expand(ready.Arg), "/")
@@ -112,6 +120,13 @@ func (k *checker) owns(at netip.AddrPort, foreign []string) bool {
 
 // foreign returns the sockets that listen on the port of a service before it starts.
 func (want command) foreign(ctx context.Context, machine string) (inodes []string) {
+	if want.web() != nil { // it may listen on any port
+		all, _ := sockets(0, true)
+		for _, s := range all {
+			inodes = append(inodes, s.inode)
+		}
+		return inodes
+	}
 	port, _ := want.port() // the check reports a wrong one
 	if port == 0 || want.call.View.Policy.Ready.Kind == model.ReadyNone {
 		return nil
@@ -160,6 +175,9 @@ func exportedPort(v *agent.View) uint16 {
 // port returns the port that is checked; 0 if the check needs none.
 func (want command) port() (uint16, error) {
 	ready, port := want.call.View.Policy.Ready, exportedPort(&want.call.View)
+	if web := want.web(); web != nil && port == 0 {
+		port = web.Port
+	}
 	switch {
 	case ready.Kind == model.ReadyTCP && ready.Arg != "":
 		text := want.expand(ready.Arg)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -41,8 +42,10 @@ type record struct {
 	Ready   bool          `json:"ready,omitempty"` // it has been ready
 	// StopSignal is set for the program of an image.
 	StopSignal string `json:"stopSignal,omitempty"`
-	// Foreign are the inodes of the sockets that listened on its port before it began.
+	// Foreign are the inodes of the sockets that listened on its port, or with a web port on any, before it began.
 	Foreign []string `json:"foreign,omitempty"`
+	// Web is the socket on which the program of an image was found to serve HTTP.
+	Web netip.AddrPort `json:"web,omitzero"`
 }
 
 func (r record) write(folder string) error {
@@ -108,7 +111,7 @@ func (s *Supervisor) load(path string, want command) *service {
 func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.ServiceState) (*service, plugin.Result) {
 	v, r := s.launch(ctx, want)
 	if !r.Failed() {
-		v.reported = reported
+		v.reported, v.web.notBefore = reported, s.freeFor(v.path)
 		s.watch(v)
 	}
 	return v, r

@@ -25,6 +25,7 @@ type service struct {
 	daemon       *process.Daemon // nil for a service that is gone
 	tail         *tail
 	pumps        []*pump // for the program of an image
+	web          webPort
 	endChecks    func()
 	settled      chan struct{} // closed with the first state
 	lingering    []int         // workers that the last reload did not end
@@ -68,6 +69,16 @@ func (v *service) resume() {
 func (v *service) set(state agent.ServiceChanged) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
+	v.change(state)
+}
+
+// restate is set, but also reports another reason for the same state.
+func (v *service) restate(state agent.ServiceChanged) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.state.State == state.State && v.state.Error != state.Error {
+		v.reported = 0
+	}
 	v.change(state)
 }
 
@@ -141,7 +152,13 @@ func (v *service) begin() {
 	all.Go(func() {
 		running, ended := context.WithCancel(ctx)
 		var checks sync.WaitGroup
-		checks.Go(func() { v.check(running) })
+		want, _ := v.current()
+		if want.web() != nil {
+			checks.Go(func() { v.watchWeb(running) })
+		}
+		if !want.checksWeb() {
+			checks.Go(func() { v.check(running) })
+		}
 		select {
 		case <-ctx.Done():
 		case <-v.daemon.Done():
@@ -178,7 +195,7 @@ func (v *service) check(ctx context.Context) {
 			return
 		case err == nil:
 			failed = 0
-			v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceReady})
+			v.set(v.ready())
 		default:
 			if failed++; failed == failures {
 				v.set(v.unready(err))
@@ -209,7 +226,7 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	case err != nil:
 		v.set(v.unready(fmt.Errorf("not ready after %v: %w", most, err)))
 	default:
-		v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceReady})
+		v.set(v.ready())
 	}
 	return true
 }
@@ -224,23 +241,38 @@ func (v *service) notYet(err error) {
 	}
 }
 
+// ready returns the state after a passed check.
+func (v *service) ready() agent.ServiceChanged {
+	return agent.ServiceChanged{Path: v.path, State: agent.ServiceReady, Note: v.web.current().note}
+}
+
 // unready returns the state after a failed check.
 func (v *service) unready(err error) agent.ServiceChanged {
 	want, _ := v.current()
-	r := plugin.Result{Cause: lifecycle.Cause{Output: v.tail.recent().Last()}}
+	var r plugin.Result
+	if want.image != nil {
+		r.Error, r.Cause.Output = v.explainUnready(err)
+	} else {
+		r.Error, r.Cause.Output = err.Error(), v.tail.recent().Last()
+	}
 	return agent.ServiceChanged{
-		Path: v.path, State: agent.ServiceUnready, Error: process.Mask(err.Error(), want.call.Secrets),
+		Path: v.path, State: agent.ServiceUnready, Error: process.Mask(r.Error, want.call.Secrets),
 		Cause: want.locate(at(r, want.call, "ready")).Cause,
 	}
 }
 
 // ended ends what the first process has left, then reports its end.
 func (v *service) ended(ctx context.Context) {
-	r := v.result()
+	v.web.relay.Pause()
+	r, final := v.result(), false
 	want, rec := v.current()
-	if v.succeeded() && len(v.daemon.Members()) > 0 && want.image == nil {
+	background := v.succeeded() && len(v.daemon.Members()) > 0
+	if background && want.image == nil {
 		r.Error += ": it went to the background, but the command of run must stay in the foreground"
+	} else if v.succeeded() && want.web() != nil && !rec.Ready && !v.web.listened.Load() {
+		r, final = v.explainEarlyEnd(r, background)
 	}
+	v.web.notBefore = v.wantedWebPort()
 	if _, err := v.daemon.Stop(ctx, rec.Grace); err != nil {
 		r.Error += "; " + err.Error()
 	}
@@ -249,7 +281,9 @@ func (v *service) ended(ctx context.Context) {
 		v.set(agent.ServiceChanged{Path: v.path, State: agent.ServiceFinished})
 		return
 	}
-	v.set(exit(v.path, r))
+	end := exit(v.path, r)
+	end.Final = final
+	v.set(end)
 }
 
 // succeeded reports whether the first process has ended with exit code 0.
@@ -269,6 +303,10 @@ func (v *service) result() plugin.Result {
 	} else {
 		r.Cause = output.Cause(want.folders())
 	}
+	const lastSignal = 128 + 64 // as a shell reports it; PHP and npm end with higher codes
+	if want.image != nil && r.ExitCode > 0 && (r.ExitCode <= 128 || r.ExitCode > lastSignal) {
+		r = v.explainEnd(r)
+	}
 	return want.locate(r)
 }
 
@@ -278,6 +316,7 @@ func (v *service) stop(ctx context.Context) (killed bool, err error) {
 		return false, nil
 	}
 	defer v.closeOutput(true)
+	defer v.closeWeb(ctx, v.record.Grace)
 	if v.record.StopSignal != "" {
 		return v.daemon.Stop(ctx, v.signalImage(ctx))
 	}
@@ -287,6 +326,7 @@ func (v *service) stop(ctx context.Context) (killed bool, err error) {
 // release frees the resources of this process. The service may keep running.
 func (v *service) release() {
 	if v.daemon != nil {
+		v.closeWeb(context.Background(), 0)
 		v.closeOutput(false)
 		v.daemon.Release()
 	}

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
 // socket is a line of /proc/net/tcp (Linux, Documentation/networking/proc_net_tcp.rst).
@@ -107,6 +109,41 @@ func openPorts(ports []uint16) (reachable bool, elsewhere []string) {
 	}
 	slices.Sort(elsewhere)
 	return false, slices.Compact(elsewhere)
+}
+
+// listens reports whether a socket listens at exactly this address.
+func listens(at netip.AddrPort) bool {
+	all, _ := sockets(int(at.Port()), true)
+	return slices.ContainsFunc(all, func(s socket) bool { return s.local == at.Addr() })
+}
+
+// listenersOf returns the addresses at which some processes listen. If their descriptors are hidden, these are all
+// sockets but those of the agent and the foreign ones, which were there before.
+func listenersOf(pids []int, foreign []string) (list []netip.AddrPort) {
+	all, _ := sockets(0, true)
+	for _, s := range all {
+		if s.local == engineDNS || slices.Contains(foreign, s.inode) {
+			continue
+		}
+		inodes, held, hidden := []string{s.inode}, false, false
+		for _, pid := range pids {
+			process.AsOwner(pid, func() {
+				found, unread := holder([]int{pid}, inodes)
+				held, hidden = found.path != "", hidden || unread
+			})
+			if held {
+				break
+			}
+		}
+		if !held && hidden {
+			found, _ := holder([]int{os.Getpid()}, inodes)
+			held = found.path == ""
+		}
+		if held {
+			list = append(list, netip.AddrPortFrom(s.local, s.port))
+		}
+	}
+	return list
 }
 
 // descriptor is a link in /proc/PID/fd with its target.

@@ -63,13 +63,14 @@ type Supervisor struct {
 	overflows atomic.Int64 // of listen queues, at the end of the last drain
 
 	mu      sync.Mutex
-	watched map[string]*service // by path
+	watched map[string]*service      // by path
+	free    map[string]time.Duration // see freeFor
 }
 
 // New returns a supervisor that watches no service yet.
 func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
-	s := &Supervisor{o: o, watched: map[string]*service{}}
+	s := &Supervisor{o: o, watched: map[string]*service{}, free: map[string]time.Duration{}}
 	s.overflows.Store(listenOverflows())
 	return s
 }
@@ -269,8 +270,20 @@ func (s *Supervisor) forget(path string) *service {
 	if v != nil {
 		v.hold()
 		v.endChecks()
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if v.web.notBefore > 0 {
+			s.free[path] = v.web.notBefore
+		}
 	}
 	return v
+}
+
+// freeFor returns for how long the web port of an instance is not relayed to another port, see wantedWebPort.
+func (s *Supervisor) freeFor(path string) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.free[path]
 }
 
 // Resume implements plugin.Supervisor.

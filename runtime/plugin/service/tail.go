@@ -268,21 +268,31 @@ func (t *tail) recent() *cause.Output { return t.since(0, func(string) bool { re
 // since is recent for the wanted lines that were written after the file had a size.
 func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 	var out cause.Output
+	t.scan(size, lastPart, func(line string) {
+		if wanted(line) {
+			out.Add(line)
+		}
+	})
+	return &out
+}
+
+// scan passes on the masked lines that were written after the file had a size, as far as they are in its last bytes.
+func (t *tail) scan(size, most int64, take func(line string)) {
 	f, err := os.Open(filepath.Join(t.folder, outputFile))
 	if err != nil {
-		return &out
+		return
 	}
 	defer f.Close()
 	t.mu.Lock()
 	secrets := t.secrets
 	t.mu.Unlock()
 	lines := process.NewLines(secrets, func(l plugin.Line) {
-		if l.Left == 0 && wanted(l.Text) {
-			out.Add(l.Text)
+		if l.Left == 0 {
+			take(l.Text)
 		}
 	})
 	end := t.size()
-	from := max(end-lastPart, min(size, end))
+	from := max(end-most, min(size, end))
 	data := make([]byte, end-from)
 	n, _ := f.ReadAt(data, from) // less if it was shortened meanwhile
 	if from > size {
@@ -290,5 +300,4 @@ func (t *tail) since(size int64, wanted func(line string) bool) *cause.Output {
 	}
 	lines.Add(data[:n])
 	lines.Flush()
-	return &out
 }

@@ -1,0 +1,119 @@
+package service
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
+	"github.com/roboconf/workbench/runtime/plugin/environ"
+	"github.com/roboconf/workbench/runtime/plugin/settings"
+)
+
+// causePart is how much of the output is searched for an exception, in bytes. A stack of Java has hundreds of lines.
+const causePart = 128 << 10
+
+// advised is a problem of a web port with its fix. The cause in the output of the program goes between them.
+type advised struct {
+	problem, fix string
+	// output is the size of the output after which the cause may be; ownCause for a problem that needs none.
+	output int64
+	// guess means that the fix is only worth giving if the program has printed no exception.
+	guess bool
+}
+
+const ownCause = math.MaxInt64
+
+func (a advised) Error() string { return a.problem + "; " + a.fix }
+
+// problemOf returns the text of an error without its fix.
+func problemOf(err error) string {
+	if a, is := errors.AsType[advised](err); is {
+		return a.problem
+	}
+	return err.Error()
+}
+
+// noServer is the fix for a program that was taken for a server.
+const noServer = "if it is no server, remove web and ports from its recipe, or name it worker: in a Procfile"
+
+// finding returns what the output of the program tells about a failure, since it had a size.
+func (v *service) finding(size int64) cause.Finding {
+	var f cause.Finder
+	v.flush()
+	v.tail.scan(size, causePart, f.Add)
+	return f.Finding()
+}
+
+// explainEnd puts the cause into the result of the program of an image that has ended by itself with an exit code.
+func (v *service) explainEnd(r plugin.Result) plugin.Result {
+	want, _ := v.current()
+	f := v.finding(0)
+	switch f.Kind {
+	case cause.Nothing:
+		return r
+	case cause.LastLine:
+		r.Error = fmt.Sprintf("ended with exit %d after printing: %s", r.ExitCode, f.Text)
+	default:
+		r.Error = fmt.Sprintf("ended with %s (exit %d)", f.Text, r.ExitCode)
+	}
+	if r.Cause.File == "" {
+		r.Cause.Output = f.Text
+	}
+	if fix := want.variableFix(f); fix != "" {
+		r.Error += "; " + fix
+	}
+	return r
+}
+
+// explainEarlyEnd explains exit code 0 of a program that has never listened on its web port or another one. final means
+// that another start would do the same.
+func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Result, final bool) {
+	want, _ := v.current()
+	r.Error, r.Cause.Output = "ended with exit code 0 and never listened on a port", ""
+	switch f := v.finding(0); {
+	case background:
+		r.Error = "ended with exit code 0 and left processes behind; let it stay in the foreground"
+	case f.Kind >= cause.Logged: // such as a database that does not answer yet
+		r.Error, r.Cause.Output = r.Error+", after "+f.Text, f.Text
+		return r, false
+	default:
+		r.Error += "; " + noServer
+	}
+	return r, !want.image.Always
+}
+
+// explainUnready returns why the program of an image is not ready, with the error that its output has.
+func (v *service) explainUnready(err error) (message, output string) {
+	want, _ := v.current()
+	a, isWeb := errors.AsType[advised](err)
+	f := v.finding(a.output)
+	switch {
+	case !isWeb && f.Kind < cause.Exception:
+		return err.Error(), v.tail.recent().Last()
+	case f.Kind < cause.Logged:
+		return err.Error(), ""
+	case f.Kind == cause.Exception && a.guess:
+		a.fix = ""
+	}
+	message = problemOf(err) + ", after " + f.Text
+	if fix := cmp.Or(want.variableFix(f), a.fix); fix != "" {
+		message += "; " + fix
+	}
+	return message, f.Text
+}
+
+// variableFix says how to set the variable that the program lacks; "" if it lacks none.
+func (want command) variableFix(f cause.Finding) string {
+	name := f.MissingVariable()
+	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
+		return ""
+	}
+	fix := "set " + name + " in the file .env of the project"
+	if settings.Line(want.call.Dir, "env-files") == 0 {
+		fix += ", and write env-files = .env into its recipe"
+	}
+	return fix
+}

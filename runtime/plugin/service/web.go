@@ -1,0 +1,235 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin/cause"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+	"github.com/roboconf/workbench/runtime/plugin/relay"
+)
+
+// webPort is the state of the web port of a service.
+type webPort struct {
+	relay     relay.Relay
+	notBefore time.Duration // see webSearch; after the end of the process, it is for the next one
+	listened  atomic.Bool   // the program has had a socket
+	taken     atomic.Bool   // the relay has had the web port for another port of the program
+	route     atomic.Pointer[route]
+}
+
+// route says how visitors reach the program.
+type route struct {
+	target netip.AddrPort
+	note   string // about the relay; "" without one
+	err    error  // why they do not
+}
+
+// current returns the last route.
+func (w *webPort) current() route {
+	if r := w.route.Load(); r != nil {
+		return *r
+	}
+	return route{err: errors.New("it listens on no port")}
+}
+
+// web returns the web port of the program of an image; nil for none.
+func (want command) web() *program.Web {
+	if want.image == nil {
+		return nil
+	}
+	return want.image.Web
+}
+
+// checksWeb reports whether the answer at the web port decides whether the service is ready.
+func (want command) checksWeb() bool {
+	return want.web() != nil && want.image.Health == nil && want.call.View.Policy.Ready.Kind == model.ReadyDefault
+}
+
+// watchWeb keeps the web port connected to the program until the context ends. With checksWeb, it also sets the state.
+func (v *service) watchWeb(ctx context.Context) {
+	want, rec := v.current()
+	s := &webSearch{
+		web: *want.web(), decides: want.checksWeb(), timeout: limit(want.call.Dir, lifecycle.Start, 0),
+		notBefore: v.web.notBefore, known: rec.Web, serves: rec.Ready,
+	}
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	answers, hinted := make(chan func()), rec.Ready
+	seen := activity{printedAt: time.Now(), busyAt: time.Now()}
+	for {
+		o := observation{age: time.Since(rec.Began)}
+		if s.chosen == nil || !listens(s.chosen.at) {
+			members := v.daemon.Members()
+			o.silence, o.idle = seen.update(v.tail.size(), members)
+			s.see(o.age, listenersOf(members, rec.Foreign))
+			v.web.listened.CompareAndSwap(false, len(s.endpoints) > 0)
+		}
+		s.choose(o)
+		for _, e := range s.due(o.age) {
+			requests.Go(func() {
+				a := v.ask(ctx, e.at, s.web)
+				select {
+				case answers <- func() { e.answered(time.Since(rec.Began), a) }:
+				case <-ctx.Done():
+				}
+			})
+		}
+		state, err := v.connectWeb(s, o)
+		switch {
+		case ctx.Err() != nil || !v.daemon.Alive():
+			return
+		case !s.decides:
+		case state == agent.ServiceReady:
+			v.set(v.ready())
+		case state == agent.ServiceUnready:
+			v.restate(v.unready(err))
+		case !hinted && o.age > hintAfter:
+			hinted = true
+			v.tail.note("not ready yet: " + problemOf(err))
+		}
+		pause := min(max(o.age/50, 5*time.Millisecond), 250*time.Millisecond)
+		if state != 0 {
+			pause = time.Second
+		}
+		select {
+		case take := <-answers:
+			take()
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// ask also finds a refused host name in the output, because Django sends a project's own error page for it.
+func (v *service) ask(ctx context.Context, at netip.AddrPort, web program.Web) answer {
+	before := v.tail.size()
+	a := ask(ctx, at, web)
+	if a.output = before; a.kind == inHTTP && a.status == http.StatusBadRequest {
+		if v.flush(); v.tail.since(before, refusedHost().MatchString).Last() != "" {
+			a.kind = hostRefused
+		}
+	}
+	return a
+}
+
+// connectWeb relays the web port to the chosen endpoint if that is needed, and returns the state of the program.
+func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, error) {
+	w, e := &v.web, s.chosen
+	if e == nil {
+		w.relay.Pause()
+		state, err := s.state(o)
+		w.route.Store(&route{err: err})
+		return state, err
+	}
+	next, open := route{target: dialAddress(e.at, e.answer.onlyV6)}, s.relayed()
+	if err := w.relay.Listen(open, next.target); err != nil {
+		next.err = fmt.Errorf("it listens on %s, and port %d cannot be relayed to it: %s",
+			e.at, s.web.Port, reason(err.Error()))
+		w.route.Store(&next)
+		return agent.ServiceUnready, next.err
+	}
+	if len(open) > 0 {
+		next.note = fmt.Sprintf("listens on %s; port %d is relayed to it", e.at, s.web.Port)
+		w.taken.Store(e.at.Port() != s.web.Port)
+	}
+	if before := w.route.Swap(&next); before == nil || *before != next {
+		v.recordWeb(e.at, next.note)
+	}
+	return s.state(o)
+}
+
+// recordWeb stores where the program serves. A new place with a relay is also written to the output.
+func (v *service) recordWeb(at netip.AddrPort, note string) {
+	v.mu.Lock()
+	changed := v.record.Web != at
+	if v.record.Web = at; changed {
+		_ = v.record.write(v.folder) // otherwise a later agent process searches again
+	}
+	v.mu.Unlock()
+	if changed && note != "" {
+		v.tail.note(note)
+	}
+}
+
+// relayed returns the addresses of this machine at which the program lacks the web port. The machine may have several
+// networks, as in a swarm. kubectl port-forward calls the loopback address.
+func (s *webSearch) relayed() (list []netip.AddrPort) {
+	e := s.chosen
+	samePort := e.at.Port() == s.web.Port
+	if samePort && e.at.Addr().IsUnspecified() && !e.answer.onlyV6 {
+		return nil
+	}
+	all, _ := net.InterfaceAddrs() // the next call tries again
+	for _, a := range all {
+		p, err := netip.ParsePrefix(a.String())
+		at := netip.AddrPortFrom(p.Addr(), s.web.Port)
+		if err == nil && (p.Addr().IsGlobalUnicast() || p.Addr().IsLoopback() && !samePort) &&
+			!slices.ContainsFunc(s.endpoints, func(own *endpoint) bool { return own.at == at }) {
+			list = append(list, at)
+		}
+	}
+	return list
+}
+
+// closeWeb ends the relay after the end of the program, when slow clients have got the rest of their answers.
+func (v *service) closeWeb(ctx context.Context, most time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, most)
+	defer cancel()
+	v.web.relay.Close(ctx)
+}
+
+// wantedWebPort returns for how long the next process keeps the web port free, because this one found it taken by the
+// relay. Otherwise it returns what held for this one.
+func (v *service) wantedWebPort() time.Duration {
+	_, rec := v.current()
+	if !v.web.taken.Load() || v.tail.since(0, cause.PortInUse).Last() == "" {
+		return v.web.notBefore
+	}
+	v.tail.note("it may have wanted its web port, which was relayed; the next start leaves that port free for longer")
+	return min(2*time.Since(rec.Began)+sidePortTime, longestStart)
+}
+
+// activity follows the output and the work of a program.
+type activity struct {
+	printed                       int64
+	work                          time.Duration // of the processors, at measuredAt
+	printedAt, busyAt, measuredAt time.Time
+}
+
+// update returns for how long the program has printed nothing, and for how long it has used less than a twentieth of a
+// processor.
+func (a *activity) update(printed int64, pids []int) (silence, idle time.Duration) {
+	const period = 400 * time.Millisecond // the kernel counts in steps of 10 ms
+	now := time.Now()
+	if printed != a.printed {
+		a.printed, a.printedAt = printed, now
+	}
+	if slices.ContainsFunc(pids, process.Busy) {
+		a.busyAt = now
+	}
+	if passed := now.Sub(a.measuredAt); passed >= period {
+		var work time.Duration
+		for _, pid := range pids {
+			work += process.Work(pid)
+		}
+		if (work - a.work).Abs() > passed/20 {
+			a.busyAt = now
+		}
+		a.work, a.measuredAt = work, now
+	}
+	return now.Sub(a.printedAt), now.Sub(a.busyAt)
+}

@@ -1,0 +1,118 @@
+package service
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"regexp"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+const (
+	pageTime = 30 * time.Second // development servers compile a page at its first request
+	bodyTime = time.Second      // a page may be an endless stream
+	maxBody  = 256 << 10
+)
+
+// answerKind says what a socket did with a request. From notHTTP on, it has answered.
+type answerKind uint8
+
+const (
+	notAsked    answerKind = iota
+	refused                // the connection
+	closed                 // without a byte
+	silent                 // for pageTime
+	notHTTP                // it sent something else
+	inHTTP                 // with any status
+	metrics                // in the format of Prometheus
+	hostRefused            // with an error page about the host name
+)
+
+// answer is the result of one request.
+type answer struct {
+	kind   answerKind
+	status int
+	output int64 // the size of the output of the program before the request
+	onlyV6 bool  // a socket for all addresses was reached with IPv6 alone
+}
+
+// refusedHost matches the error pages for an unknown host name: those of Django with DEBUG and without it
+// (views/defaults.py), of Starlette, Werkzeug, Rails, Vite, Symfony and ASP.NET.
+var refusedHost = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)DisallowedHost|<title>Bad Request \(400\)</title>|Invalid host ?(header|name)|` +
+		`Host \S+ is not trusted|Blocked hosts?:|This host \S+ is not allowed|Untrusted Host`)
+})
+
+// dialAddress returns the address at which this machine reaches a listening socket.
+func dialAddress(socket netip.AddrPort, onlyV6 bool) netip.AddrPort {
+	switch {
+	case !socket.Addr().IsUnspecified():
+		return socket
+	case onlyV6:
+		return netip.AddrPortFrom(netip.IPv6Loopback(), socket.Port())
+	}
+	return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), socket.Port())
+}
+
+// ask sends the request of a program to one of its sockets. It follows no redirect.
+func ask(ctx context.Context, socket netip.AddrPort, web program.Web) answer {
+	d, onlyV6 := net.Dialer{Timeout: pageTime}, false
+	c, err := d.DialContext(ctx, "tcp", dialAddress(socket, false).String())
+	if err != nil && socket.Addr() == netip.IPv6Unspecified() {
+		c, err = d.DialContext(ctx, "tcp", dialAddress(socket, true).String())
+		onlyV6 = err == nil
+	}
+	if err != nil {
+		return answer{kind: refused}
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	_ = c.SetDeadline(time.Now().Add(pageTime)) // errors of the connection show when it is read
+	_, _ = fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: roboconf\r\n"+
+		"Accept: */*\r\nConnection: close\r\n\r\n", web.Path, web.Host)
+	a := readAnswer(c, func() { _ = c.SetDeadline(time.Now().Add(bodyTime)) })
+	a.onlyV6 = onlyV6
+	return a
+}
+
+// readAnswer classifies what a server sends. It calls hurry when the rest is not worth waiting for.
+func readAnswer(from io.Reader, hurry func()) answer {
+	in := bufio.NewReader(io.LimitReader(from, maxBody))
+	first, err := in.Peek(1)
+	switch {
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return answer{kind: silent}
+	case err != nil:
+		return answer{kind: closed}
+	case first[0] != 'H':
+		return answer{kind: notHTTP}
+	}
+	got, err := http.ReadResponse(in, nil)
+	for err == nil && got.StatusCode < http.StatusOK && got.StatusCode != http.StatusSwitchingProtocols { // early hints
+		got, err = http.ReadResponse(in, nil)
+	}
+	if err != nil {
+		return answer{kind: notHTTP}
+	}
+	hurry()
+	body, _ := io.ReadAll(got.Body) // servers log a client that leaves early; a part is enough here
+	a, format := answer{kind: inHTTP, status: got.StatusCode}, got.Header.Get("Content-Type")
+	switch {
+	case (a.status == http.StatusBadRequest || a.status == http.StatusForbidden) && refusedHost().Match(body):
+		a.kind = hostRefused
+	case strings.HasPrefix(format, "text/plain; version=") || strings.HasPrefix(format, "application/openmetrics-text") ||
+		strings.HasPrefix(string(body), "# HELP "):
+		a.kind = metrics
+	}
+	return a
+}

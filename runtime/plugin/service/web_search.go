@@ -1,0 +1,249 @@
+package service
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// How long a program has to be idle, without a new socket, before the web port is relayed to another port. A program
+// that opens the web port later would find it taken.
+const (
+	usualPortTime   = time.Second
+	unusualPortTime = 6 * time.Second
+	sidePortTime    = 15 * time.Second
+	busyTime        = 30 * time.Second // is added for a program that is never idle
+)
+
+// The times after which a program with a web port is reported as not ready. It is still checked afterwards.
+const (
+	errorTime       = 4 * time.Second  // with errors as answers
+	unavailableTime = 30 * time.Second // with the statuses 502 to 504, which servers send while they start
+	quietStart      = 20 * time.Second // without a socket, output or work
+	idleStart       = 45 * time.Second // without a socket or work
+)
+
+// heldTime is how long a socket at the web port counts as a test whether the port is free, unless it answers.
+const heldTime = 2 * time.Second
+
+var (
+	// usualPorts are the defaults of web frameworks.
+	usualPorts = []uint16{
+		80, 1323, 3000, 3001, 4000, 4200, 4321, 4567, 5000, 5001, 5173, 7860, 8000, 8080, 8501, 8888, 9292,
+	}
+	// sidePorts are the usual ones for metrics and profiles.
+	sidePorts = []uint16{2112, 6060, 8081, 9090, 9091, 9100, 9102, 9394, 9404, 9464}
+	// debugPorts are those of JMX, Delve, JDWP, debugpy and Node.js. They get no request, because some accept one client.
+	debugPorts = []uint16{1099, 2345, 5005, 5678, 5858, 9229, 9230}
+)
+
+// endpoint is a listening socket of the program. Its times are ages of the program.
+type endpoint struct {
+	at          netip.AddrPort
+	opened      time.Duration
+	asking      bool
+	answer      answer
+	first, last time.Duration // of its answers
+	output      int64         // of the answer before the last one, because an error may be logged after its answer
+}
+
+// webSearch finds the socket on which a program serves HTTP, and decides whether it is ready. It is pure.
+type webSearch struct {
+	web     program.Web
+	decides bool          // no other check says whether it is ready
+	timeout time.Duration // timeout.start; 0 for the default
+	// notBefore is the age until which the web port is left to the program, because an earlier process wanted it.
+	notBefore time.Duration
+
+	endpoints []*endpoint
+	chosen    *endpoint
+	known     netip.AddrPort // that was chosen last, also by an earlier agent process
+	serves    bool           // it has been ready, and has listened since
+}
+
+// see takes the sockets on which the program listens.
+func (s *webSearch) see(age time.Duration, sockets []netip.AddrPort) {
+	s.endpoints = slices.DeleteFunc(s.endpoints, func(e *endpoint) bool { return !slices.Contains(sockets, e.at) })
+	if !slices.Contains(s.endpoints, s.chosen) {
+		s.chosen = nil
+	}
+	for _, at := range sockets {
+		if !slices.ContainsFunc(s.endpoints, func(e *endpoint) bool { return e.at == at }) {
+			s.endpoints = append(s.endpoints, &endpoint{at: at, opened: age})
+		}
+	}
+}
+
+// due returns the endpoints that get a request now. The pauses grow, because programs log each one.
+func (s *webSearch) due(age time.Duration) (list []*endpoint) {
+	best := cmp.Or(s.chosen, s.best())
+	for _, e := range s.endpoints {
+		again := e == s.chosen && s.decides && !s.serves || s.chosen == nil && e.answer.kind <= silent
+		switch pause := min(max((e.last-e.first)/2, 250*time.Millisecond), 30*time.Second); {
+		case e.asking, e != best && (s.chosen != nil || best != nil && s.isExpected(best) || s.isDebugger(e)):
+		case e.answer.kind == notAsked, again && age-e.last >= pause:
+			e.asking, list = true, append(list, e)
+		}
+	}
+	return list
+}
+
+// answered takes the result of a request.
+func (e *endpoint) answered(age time.Duration, a answer) {
+	if e.answer.kind == notAsked {
+		e.first = age
+	}
+	e.asking, e.output, e.answer, e.last = false, e.answer.output, a, age
+}
+
+func (s *webSearch) isExpected(e *endpoint) bool { return e.at.Port() == s.web.Port || e.at == s.known }
+
+func (s *webSearch) isDebugger(e *endpoint) bool {
+	return !s.isExpected(e) && slices.Contains(debugPorts, e.at.Port())
+}
+
+// patience returns how long the program has to be idle until an endpoint is chosen; ok is false if it never is.
+func (s *webSearch) patience(e *endpoint) (d time.Duration, ok bool) {
+	switch kind := e.answer.kind; {
+	case s.isExpected(e):
+		return 0, true
+	case s.isDebugger(e), kind == metrics, kind == refused, kind == closed, kind == silent,
+		kind == notHTTP && e.at.Addr().IsLoopback():
+		return 0, false
+	case kind == notHTTP, slices.Contains(sidePorts, e.at.Port()):
+		return sidePortTime, true
+	case slices.Contains(usualPorts, e.at.Port()):
+		return usualPortTime, true
+	}
+	return unusualPortTime, true
+}
+
+// best returns the endpoint that is most likely the web server; nil if none can be.
+func (s *webSearch) best() *endpoint {
+	possible := slices.DeleteFunc(slices.Clone(s.endpoints), func(e *endpoint) bool {
+		_, ok := s.patience(e)
+		return !ok
+	})
+	if len(possible) == 0 {
+		return nil
+	}
+	rank := func(e *endpoint) []int {
+		wait, _ := s.patience(e)
+		return []int{
+			int(wait / time.Second), oneIf(e.at.Port() != s.web.Port), oneIf(!e.at.Addr().IsUnspecified()),
+			oneIf(e.answer.status >= http.StatusBadRequest), int(e.at.Port()), oneIf(e.at.Addr().Is6()),
+		}
+	}
+	return slices.MinFunc(possible, func(a, b *endpoint) int { return slices.Compare(rank(a), rank(b)) })
+}
+
+func oneIf(condition bool) int {
+	if condition {
+		return 1
+	}
+	return 0
+}
+
+// choose chooses the best endpoint when its time has come. It stays chosen while it listens.
+func (s *webSearch) choose(o observation) {
+	e := s.best()
+	if s.chosen != nil || e == nil {
+		return
+	}
+	wait, _ := s.patience(e)
+	stable := o.age - s.endpoints[len(s.endpoints)-1].opened
+	settled := o.age >= s.notBefore && stable >= wait && (o.idle >= wait || stable >= wait+busyTime)
+	if s.isExpected(e) && (e.answer.kind > closed || o.age-e.opened >= heldTime) || e.answer.kind >= notHTTP && settled {
+		s.chosen, s.known = e, e.at
+	}
+}
+
+// state returns the state of the program, and why it is not ready. The state is 0 while it may still be starting.
+func (s *webSearch) state(o observation) (agent.ServiceState, error) {
+	var overdue bool
+	var err error
+	switch e, best := s.chosen, s.best(); {
+	case e == nil && s.serves && (best == nil || !s.isExpected(best)):
+		s.serves = false
+		return agent.ServiceUnready, fmt.Errorf("it no longer listens on %s", s.known)
+	case e == nil && best != nil:
+		return 0, fmt.Errorf("it listens on %s, and may still open port %d", s.list(), s.web.Port)
+	case e == nil:
+		err = s.portError()
+		overdue = min(o.silence, o.idle) >= quietStart || o.age >= idleStart && o.idle >= quietStart/4 ||
+			o.silence >= startTimeout || o.age >= longestStart
+	case !s.serves && s.decides:
+		overdue, err = s.answerError(e)
+	}
+	if s.timeout > 0 && (s.chosen == nil || s.chosen.answer.kind != hostRefused) {
+		overdue = o.age >= s.timeout
+	}
+	switch {
+	case err == nil:
+		s.serves = true
+		return agent.ServiceReady, nil
+	case overdue:
+		return agent.ServiceUnready, err
+	}
+	return 0, err
+}
+
+func (s *webSearch) list() string {
+	var all []string
+	for _, e := range s.endpoints {
+		all = append(all, e.at.String())
+	}
+	slices.Sort(all)
+	return strings.Join(all, ", ")
+}
+
+func (s *webSearch) portError() error {
+	a := advised{problem: "it runs, but listens on no port", guess: true}
+	if a.fix = noServer + "; if it needs more time, set timeout.start"; len(s.endpoints) > 0 {
+		a.problem = fmt.Sprintf("it listens on %s, but serves no page there", s.list())
+		a.fix = fmt.Sprintf("let it listen on port %d, or write its port into web and ports in its recipe", s.web.Port)
+	}
+	return a
+}
+
+// answerError returns why the last answer does not count, and whether that has lasted for too long.
+func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
+	request, lasted, status := "GET "+s.web.Path, e.last-e.first, e.answer.status
+	a := advised{fix: "if it is no web server, write ready = tcp into its recipe", output: e.output, guess: true}
+	switch e.answer.kind {
+	case notAsked:
+		return false, errors.New("it has not answered " + request + " yet")
+	case refused:
+		a.problem, a.fix = fmt.Sprintf("it listens on %s, which cannot be reached", e.at), "let it listen on 0.0.0.0"
+		return lasted >= errorTime, a
+	case closed:
+		a.problem = fmt.Sprintf("it listens on %s, but closes the connection of %s without an answer", e.at, request)
+		return lasted >= 2*errorTime, a
+	case silent:
+		a.problem = fmt.Sprintf("it listens on %s, but does not answer %s within %v", e.at, request, pageTime)
+		return true, a
+	case hostRefused:
+		name, _, _ := strings.Cut(s.web.Host, ":")
+		a.problem = fmt.Sprintf("it answers %s with %d, because it refuses the host name %s", request, status, name)
+		a.fix = "add that name to its ALLOWED_HOSTS, or write the name that visitors use as web.host into its recipe"
+		a.output = ownCause
+		return true, a
+	}
+	if status < http.StatusInternalServerError {
+		return false, nil
+	}
+	a.problem, a.guess = fmt.Sprintf("it answers %s with %d", request, status), false
+	a.fix = fmt.Sprintf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
+	if status >= http.StatusBadGateway && status <= http.StatusGatewayTimeout {
+		return lasted >= unavailableTime, a
+	}
+	return lasted >= errorTime, a
+}
