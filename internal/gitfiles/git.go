@@ -28,15 +28,28 @@ func repositoryOf(dir string) string {
 	return dir
 }
 
-// askGit returns the tracked names below a folder, and the untracked ones that are not ignored. The name of a nested
+// WorkTree returns the work tree of git that has a project, else the project. Its path is absolute and has no links. A
+// home folder does not count, because some users keep their settings in git.
+func WorkTree(project string) string {
+	home, _ := os.UserHomeDir() // then only the root ends the search
+	home, _ = filepath.EvalSymlinks(home)
+	for dir := project; dir != filepath.Dir(dir) && dir != home; dir = filepath.Dir(dir) {
+		if hasRepository(dir) {
+			return dir
+		}
+	}
+	return project
+}
+
+// askGit returns the tracked files below a folder, and the untracked ones that are not ignored. The name of a nested
 // repository ends with a slash. known is false if git is not installed or has nothing to say about the folder.
-func askGit(ctx context.Context, dir string) (names []string, known bool, err error) {
+func askGit(ctx context.Context, dir string) (files []File, known bool, err error) {
 	top := repositoryOf(dir)
 	if top == "" {
 		return nil, false, nil
 	}
 	var message bytes.Buffer
-	list := git(ctx, dir, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
+	list := git(ctx, dir, "ls-files", "-z", "-t", "--cached", "--others", "--exclude-standard")
 	list.Stderr = &message
 	out, err := list.Output()
 	if ctx.Err() != nil {
@@ -51,12 +64,16 @@ func askGit(ctx context.Context, dir string) (names []string, known bool, err er
 	if err != nil {
 		return nil, false, nil
 	}
-	// "./" is the folder of a submodule that is not checked out.
-	names = slices.DeleteFunc(strings.Split(string(out), "\x00"), func(s string) bool { return s == "" || s == "./" })
-	if len(names) == 0 && dir != top && git(ctx, dir, "check-ignore", "-q", ".").Run() == nil {
+	for line := range strings.SplitSeq(string(out), "\x00") {
+		// The tag "?" marks an untracked file (git-ls-files(1)). "./" is a submodule that is not checked out.
+		if tag, name, _ := strings.Cut(line, " "); name != "" && name != "./" {
+			files = append(files, File{Name: name, Tracked: tag != "?"})
+		}
+	}
+	if len(files) == 0 && dir != top && git(ctx, dir, "check-ignore", "-q", ".").Run() == nil {
 		return nil, false, nil
 	}
-	return names, true, nil
+	return files, true, nil
 }
 
 // git returns a command that starts no program of the repository's configuration. core.fsmonitor may name one, and so

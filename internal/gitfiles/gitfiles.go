@@ -1,5 +1,7 @@
-// Package gitfiles lists the files of a project as git sees them: tracked files, and untracked ones that are not
-// ignored. A file .rbcignore adds files and takes files away.
+// Package gitfiles lists the files of a project as git sees them.
+//
+// Those are the tracked files, and the untracked ones that are not ignored and belong to no editor.
+// A file .rbcignore adds files and takes files away.
 package gitfiles
 
 import (
@@ -14,6 +16,8 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+
+	"github.com/roboconf/workbench/model/textfile"
 )
 
 // IgnoreFile has patterns in the syntax of .gitignore. They count after those of git, and also for tracked files.
@@ -23,6 +27,8 @@ const IgnoreFile = ".rbcignore"
 type File struct {
 	Name string      // relative, with slashes
 	Info fs.FileInfo // of a link, not of its target
+	// Tracked means that the index of git has it.
+	Tracked bool
 }
 
 // List returns the names of [Files].
@@ -39,30 +45,62 @@ func List(ctx context.Context, dir string) ([]string, error) {
 // Without git, or in a folder that a repository ignores, the files .gitignore are still read. without names files and
 // folders, relative to dir, that are left out. The error for too many or too large files is a [*LimitError].
 func Files(ctx context.Context, dir string, without ...string) ([]File, error) {
-	dir, err := filepath.Abs(dir)
+	return Query{Dir: dir, Without: without}.Files(ctx)
+}
+
+// Query has the parameters of [Files], and one more.
+type Query struct {
+	Dir     string
+	Without []string
+	// Also is another folder whose IgnoreFile counts, before that of Dir; "" for none. Its patterns with a slash
+	// count only if Dir is below it.
+	Also string
+}
+
+// Files is [Files].
+func (q Query) Files(ctx context.Context) ([]File, error) {
+	l, err := q.run(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return l.files, nil
+}
+
+func (q Query) run(ctx context.Context) (*lister, error) {
+	dir, err := filepath.Abs(q.Dir)
 	if err == nil {
 		dir, err = filepath.EvalSymlinks(dir)
 	}
 	if err != nil {
 		return nil, err
 	}
-	own, err := readOwn(dir)
-	if err != nil {
+	l := &lister{ctx: ctx, dir: dir}
+	if l.own, err = q.patterns(dir); err != nil {
 		return nil, err
 	}
-	for _, name := range without {
-		own = append(own, literal(name))
-	}
-	l := &lister{ctx: ctx, dir: dir, own: own}
 	if err := l.list("."); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(l.files, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
-	files := slices.CompactFunc(l.files, func(a, b File) bool { return a.Name == b.Name })
-	if err := checkLimits(dir, files); err != nil {
-		return nil, err
+	slices.SortStableFunc(l.files, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
+	l.files = slices.CompactFunc(l.files, func(a, b File) bool { return a.Name == b.Name })
+	return l, checkLimits(dir, l.files)
+}
+
+// patterns returns those that count after the ones of git.
+func (q Query) patterns(dir string) (list patterns, err error) {
+	if q.Also != "" {
+		if list, err = readOwn(q.Also); err != nil {
+			return nil, err
+		}
+		inner, _ := filepath.Rel(q.Also, dir) // after an error it is not local
+		list = list.inside(filepath.ToSlash(inner))
 	}
-	return files, nil
+	own, err := readOwn(dir)
+	list = append(list, own...)
+	for _, name := range q.Without {
+		list = append(list, literal(name))
+	}
+	return list, err
 }
 
 // lister collects the files below dir. Its methods take names relative to dir.
@@ -71,13 +109,15 @@ type lister struct {
 	dir   string
 	own   patterns // of IgnoreFile
 	files []File
+	// visited gets the folders of a walk, with the patterns of .gitignore for their entries; nil if they are not needed.
+	visited map[string]patterns
 }
 
 func (l *lister) path(name string) string { return filepath.Join(l.dir, filepath.FromSlash(name)) }
 
 // list adds the files of the top folder or of a nested repository.
 func (l *lister) list(folder string) error {
-	names, known, err := askGit(l.ctx, l.path(folder))
+	found, known, err := askGit(l.ctx, l.path(folder))
 	if err != nil {
 		return err
 	}
@@ -85,11 +125,11 @@ func (l *lister) list(folder string) error {
 		return l.walk(folder, nil, state{all: true})
 	}
 	if folder != "." {
-		for i := range names {
-			names[i] = folder + "/" + names[i]
+		for i := range found {
+			found[i].Name = folder + "/" + found[i].Name
 		}
 	}
-	if err := l.add(slices.DeleteFunc(names, l.excluder())); err != nil {
+	if err := l.add(slices.DeleteFunc(found, l.excluder())); err != nil {
 		return err
 	}
 	if folder == "." && slices.ContainsFunc(l.own, func(p pattern) bool { return p.keeps }) {
@@ -98,12 +138,13 @@ func (l *lister) list(folder string) error {
 	return nil
 }
 
-// excluder returns a function that reports whether a name from git is left out. That is so if IgnoreFile says it, or
-// if a link has replaced one of its folders.
-func (l *lister) excluder() func(name string) bool {
+// excluder returns a function that reports whether a file from git is left out. That is so if IgnoreFile says it, if a
+// link has replaced one of its folders, and for an untracked file of an editor.
+func (l *lister) excluder() func(File) bool {
 	type folderState struct {
-		rule int // the last pattern that matches it or a folder above it
-		gone bool
+		rule  int // the last pattern that matches it or a folder above it
+		gone  bool
+		stray bool
 	}
 	folders := map[string]folderState{".": {rule: -1}}
 	var lookup func(name string) folderState
@@ -112,41 +153,42 @@ func (l *lister) excluder() func(name string) bool {
 		if !ok {
 			s = lookup(path.Dir(name))
 			info, err := os.Lstat(l.path(name))
-			s = folderState{max(s.rule, l.own.last(name, true)), s.gone || err == nil && !info.IsDir()}
+			s = folderState{max(s.rule, l.own.last(name, true)), s.gone || err == nil && !info.IsDir(), s.stray || isStray(name)}
 			folders[name] = s
 		}
 		return s
 	}
-	return func(name string) bool {
-		name, isFolder := strings.CutSuffix(name, "/")
+	return func(f File) bool {
+		name, isFolder := strings.CutSuffix(f.Name, "/")
 		s := lookup(path.Dir(name))
-		return s.gone || l.own.excludes(max(s.rule, l.own.last(name, isFolder)))
+		rule := max(s.rule, l.own.last(name, isFolder))
+		return s.gone || l.own.excludes(rule) || rule < 0 && !f.Tracked && (s.stray || isStray(name))
 	}
 }
 
-// add adds those of the names from git that exist. A folder among them is a submodule or a nested repository.
-func (l *lister) add(names []string) error {
-	infos, errs := make([]fs.FileInfo, len(names)), make([]error, len(names))
+// add adds those of the files from git that exist. A folder among them is a submodule or a nested repository.
+func (l *lister) add(found []File) error {
+	errs := make([]error, len(found))
 	var group sync.WaitGroup
 	for first, step := 0, runtime.GOMAXPROCS(0); first < step; first++ {
 		group.Go(func() {
-			for i := first * len(names) / step; i < (first+1)*len(names)/step; i++ {
-				infos[i], errs[i] = os.Lstat(l.path(names[i]))
+			for i := first * len(found) / step; i < (first+1)*len(found)/step; i++ {
+				found[i].Name = strings.TrimSuffix(found[i].Name, "/")
+				found[i].Info, errs[i] = os.Lstat(l.path(found[i].Name))
 			}
 		})
 	}
 	group.Wait()
-	l.files = slices.Grow(l.files, len(names))
-	for i, name := range names {
-		name = strings.TrimSuffix(name, "/")
+	l.files = slices.Grow(l.files, len(found))
+	for i, f := range found {
 		switch err := errs[i]; {
 		case isGone(err):
 		case err != nil:
 			return err
-		case isFileOrLink(infos[i].Mode()):
-			l.files = append(l.files, File{name, infos[i]})
-		case infos[i].IsDir() && hasRepository(l.path(name)):
-			if err := l.list(name); err != nil {
+		case isFileOrLink(f.Info.Mode()):
+			l.files = append(l.files, f)
+		case f.Info.IsDir() && hasRepository(l.path(f.Name)):
+			if err := l.list(f.Name); err != nil {
 				return err
 			}
 		}
@@ -154,64 +196,13 @@ func (l *lister) add(names []string) error {
 	return nil
 }
 
+// isStray reports whether a name is that of a file of an editor or of the system. The one with which Vim tests a folder
+// is gone at once, and could be a numbered file of the project.
+func isStray(name string) bool {
+	base := path.Base(name)
+	return textfile.IsStray(base) && base != "4913"
+}
+
 func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) }
 
 func isFileOrLink(mode fs.FileMode) bool { return mode.IsRegular() || mode&fs.ModeSymlink != 0 }
-
-// state is what a walk knows about a folder.
-type state struct {
-	all     bool // files that .gitignore does not match are added; otherwise only those that IgnoreFile keeps
-	ignored bool // .gitignore matches the folder or one above it
-}
-
-// walk adds the files below a folder without git. ignore has the patterns of the files .gitignore above it.
-func (l *lister) walk(folder string, ignore patterns, s state) error {
-	if err := l.ctx.Err(); err != nil {
-		return err
-	}
-	if len(l.files) > 2*MaxFiles {
-		return checkLimits(l.dir, l.files) // it may be a whole disk
-	}
-	entries, err := os.ReadDir(l.path(folder))
-	if isGone(err) && folder != "." {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if !s.ignored {
-		more, err := readGitignore(l.path(folder), folder)
-		if err != nil {
-			return err
-		}
-		ignore = append(slices.Clip(ignore), more...)
-	}
-	inherited := l.own.lastAbove(folder)
-	for _, e := range entries {
-		name := path.Join(folder, e.Name())
-		rule := max(inherited, l.own.last(name, e.IsDir()))
-		inner := state{s.all, s.ignored || ignore.excludes(ignore.last(name, e.IsDir()))}
-		kept := rule >= 0 && l.own[rule].keeps
-		wanted := kept || rule < 0 && !inner.ignored
-		switch {
-		case isVersionControl(e):
-		case e.IsDir() && wanted && !kept && s.all && hasRepository(l.path(name)):
-			err = l.list(name)
-		case e.IsDir() && (wanted || l.own[rule+1:].keepBelow(name)):
-			err = l.walk(name, ignore, inner)
-		case isFileOrLink(e.Type()) && (kept || wanted && s.all):
-			var info fs.FileInfo
-			if info, err = e.Info(); err == nil {
-				l.files = append(l.files, File{name, info})
-			}
-		}
-		if err != nil && !isGone(err) {
-			return err
-		}
-	}
-	return nil
-}
-
-func isVersionControl(e fs.DirEntry) bool {
-	return e.Name() == ".git" || e.IsDir() && slices.Contains([]string{".hg", ".svn", ".bzr", "_darcs"}, e.Name())
-}

@@ -151,13 +151,15 @@ func (s sized) Size() int64 { return s.size }
 
 func TestLimits(t *testing.T) {
 	info, _ := fstest.MapFS{"a": {}}.Stat("a")
-	files := []File{{"web/index.js", info}}
+	files := []File{{Name: "web/index.js", Info: info}}
 	for n := range MaxFiles {
-		files = append(files, File{"web/node_modules/" + strconv.Itoa(n%50) + "/" + strconv.Itoa(n), info})
+		files = append(files, File{Name: "web/node_modules/" + strconv.Itoa(n%50) + "/" + strconv.Itoa(n), Info: info})
 	}
 	for want, files := range map[string][]File{
 		"shop has more than 100000 files, and web/node_modules/ has 100000 of them": files,
-		"shop has more than 2 GiB, and data/dump has 2048 MiB":                      {{"a", sized{info, 1}}, {"data/dump", sized{info, MaxBytes}}},
+		"shop has more than 2 GiB, and data/dump has 2048 MiB": {
+			{Name: "a", Info: sized{info, 1}}, {Name: "data/dump", Info: sized{info, MaxBytes}},
+		},
 	} {
 		if err := checkLimits("shop", files); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The limits of one source. They are twice what the tests of speed use.
+// The limits of one source.
 const (
 	MaxFiles = 100_000
 	MaxBytes = 2 << 30

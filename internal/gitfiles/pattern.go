@@ -2,6 +2,7 @@ package gitfiles
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -103,6 +104,35 @@ var quote = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`)
 // literal returns the pattern that excludes one name.
 func literal(name string) pattern {
 	return pattern{parts: strings.Split(quote.Replace(name), "/"), anchor: true}
+}
+
+// inside returns the patterns for the names in a subfolder. For any other folder, it returns those without a path.
+func (list patterns) inside(folder string) (inner patterns) {
+	for _, p := range list {
+		if !p.anchor {
+			inner = append(inner, p)
+		} else if fs.ValidPath(folder) {
+			inner = append(inner, p.inside(strings.Split(folder, "/"))...)
+		}
+	}
+	return inner
+}
+
+// inside returns what is left of an anchored pattern after the elements of a path.
+func (p pattern) inside(elements []string) patterns {
+	if len(elements) == 0 {
+		return patterns{p}
+	}
+	rest := p
+	switch rest.parts = p.parts[1:]; {
+	case len(rest.parts) == 0:
+		return nil
+	case p.parts[0] == "**":
+		return append(p.inside(elements[1:]), rest.inside(elements)...)
+	case matchPart(p.parts[0], elements[0]):
+		return rest.inside(elements[1:])
+	}
+	return nil
 }
 
 func matchPart(part, element string) bool {

@@ -1,0 +1,71 @@
+package gitfiles
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+)
+
+// View is what a watcher needs to know about a folder. Its names are relative, with slashes.
+type View struct {
+	// Files are those of [Query.Files].
+	Files []File
+	// Folders are those that have files or may get some, sorted. "." is among them.
+	Folders []string
+
+	own    patterns
+	ignore map[string]patterns // by folder: those of its .gitignore and of the ones above
+}
+
+// View lists the files, and the folders that are not ignored.
+func (q Query) View(ctx context.Context) (*View, error) {
+	l, err := q.run(ctx)
+	if err != nil {
+		return nil, err
+	}
+	v := &View{Files: l.files, own: l.own, ignore: map[string]patterns{}}
+	l.files, l.visited = nil, v.ignore
+	if err := l.walk(".", nil, state{}); err != nil {
+		return nil, err
+	}
+	for _, f := range v.Files { // tracked ones may be in ignored folders
+		for dir := path.Dir(f.Name); !v.HasFolder(dir); dir = path.Dir(dir) {
+			v.ignore[dir] = patterns{{parts: []string{"*"}}}
+		}
+	}
+	for dir := range v.ignore { // sorted below
+		v.Folders = append(v.Folders, dir)
+	}
+	slices.Sort(v.Folders)
+	return v, nil
+}
+
+// TopView returns a view without files, in which every new entry of the top folder is admitted.
+func TopView() *View { return &View{Folders: []string{"."}, ignore: map[string]patterns{".": nil}} }
+
+// HasFile reports whether a name is among Files.
+func (v *View) HasFile(name string) bool {
+	_, found := slices.BinarySearchFunc(v.Files, name, func(f File, name string) int { return strings.Compare(f.Name, name) })
+	return found
+}
+
+// HasFolder reports whether a name is among Folders.
+func (v *View) HasFolder(name string) bool {
+	_, found := v.ignore[name]
+	return found
+}
+
+// Admits reports whether a new file or folder would be listed. It does not know the patterns that git has outside of
+// the folder, so it may be wrong when it is true.
+func (v *View) Admits(name string, folder bool) bool {
+	dir := path.Dir(name)
+	ignore, known := v.ignore[dir]
+	if rule := max(v.own.lastAbove(dir), v.own.last(name, folder)); known && rule >= 0 {
+		return v.own[rule].keeps || folder && v.own[rule+1:].keepBelow(name)
+	}
+	if !known || path.Base(name) == ".git" || isStray(name) {
+		return false
+	}
+	return !ignore.excludes(ignore.last(name, folder)) || folder && v.own.keepBelow(name)
+}

@@ -1,0 +1,69 @@
+package gitfiles
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+)
+
+// state is what a walk knows about a folder.
+type state struct {
+	all     bool // files that .gitignore does not match are added; otherwise only those that IgnoreFile keeps
+	ignored bool // .gitignore matches the folder or one above it
+}
+
+// walk adds the files below a folder without git. ignore has the patterns of the files .gitignore above it.
+func (l *lister) walk(folder string, ignore patterns, s state) error {
+	if err := l.ctx.Err(); err != nil {
+		return err
+	}
+	if len(l.files) > 2*MaxFiles {
+		return checkLimits(l.dir, l.files) // it may be a whole disk
+	}
+	entries, err := os.ReadDir(l.path(folder))
+	if isGone(err) && folder != "." {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if !s.ignored {
+		more, err := readGitignore(l.path(folder), folder)
+		if err != nil {
+			return err
+		}
+		ignore = append(slices.Clip(ignore), more...)
+	}
+	if l.visited != nil {
+		l.visited[folder] = ignore
+	}
+	inherited := l.own.lastAbove(folder)
+	for _, e := range entries {
+		name := path.Join(folder, e.Name())
+		rule := max(inherited, l.own.last(name, e.IsDir()))
+		inner := state{s.all, s.ignored || isStray(name) || ignore.excludes(ignore.last(name, e.IsDir()))}
+		kept := rule >= 0 && l.own[rule].keeps
+		wanted := kept || rule < 0 && !inner.ignored
+		switch {
+		case isVersionControl(e):
+		case e.IsDir() && wanted && !kept && s.all && hasRepository(l.path(name)):
+			err = l.list(name)
+		case e.IsDir() && (wanted || l.own[rule+1:].keepBelow(name)):
+			err = l.walk(name, ignore, inner)
+		case isFileOrLink(e.Type()) && (kept || wanted && s.all):
+			var info fs.FileInfo
+			if info, err = e.Info(); err == nil {
+				l.files = append(l.files, File{Name: name, Info: info})
+			}
+		}
+		if err != nil && !isGone(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+func isVersionControl(e fs.DirEntry) bool {
+	return e.Name() == ".git" || e.IsDir() && slices.Contains([]string{".hg", ".svn", ".bzr", "_darcs"}, e.Name())
+}
