@@ -35,7 +35,7 @@ type Config struct {
 	Transfer bool
 	// Probes means that the effect handler runs probes: it executes Monitor.
 	Probes bool
-	// MaxRecipeBytes limits the total size of the files of one request (MS-65); message.MaxFileSize when zero.
+	// MaxRecipeBytes limits the total size of the files of one request (MS-65); message.MaxRequestSize when zero.
 	MaxRecipeBytes int64
 	// ScriptsOnRestart runs the scripts of the target again when the agent process restarts.
 	ScriptsOnRestart bool

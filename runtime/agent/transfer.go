@@ -46,7 +46,7 @@ func (a *Agent) wrongFiles(files []message.File) string {
 	}
 	limit := a.cfg.MaxRecipeBytes
 	if limit <= 0 {
-		limit = message.MaxFileSize
+		limit = message.MaxRequestSize
 	}
 	var total int64
 	names := make(map[string]bool, len(files))
@@ -58,8 +58,8 @@ func (a *Agent) wrongFiles(files []message.File) string {
 			return fmt.Sprintf("the file %q is listed twice", f.Name)
 		case !message.IsSHA256(f.SHA256):
 			return fmt.Sprintf("the file %q has no valid SHA-256 digest", f.Name)
-		case f.Mode != "0644" && f.Mode != "0755":
-			return fmt.Sprintf("the file %q has mode %q: 0644 and 0755 are allowed", f.Name, f.Mode)
+		case !message.IsMode(f.Mode):
+			return fmt.Sprintf("the file %q has mode %q: modes such as 0644 and 0755 are allowed", f.Name, f.Mode)
 		case f.Size < 0 || f.Size > limit-total:
 			return fmt.Sprintf("the files are too large: %d bytes are allowed in all", limit)
 		}
@@ -95,6 +95,8 @@ func (a *Agent) files() []message.File {
 		return b.Scripts
 	case *message.ProbesSet:
 		return b.Files
+	case *message.FilesFetch:
+		return b.Files
 	}
 	return nil
 }
@@ -108,16 +110,49 @@ func (a *Agent) filesChecked(e FilesChecked) {
 		a.abandon(message.Failed, e.Error)
 		return
 	}
-	a.pause.missing = slices.Clone(e.Missing)
+	a.pause.missing = slices.Clone(window(a.files(), e.Missing))
 	a.progress()
 	if a.pause.id != 0 {
 		a.want()
 	}
 }
 
+// window returns the first of some missing contents, which are requested together. Large files would otherwise fill the
+// memory of the manager and the broker.
+func window(files []message.File, missing []string) []string {
+	if !message.Large(files) {
+		return missing
+	}
+	sizes := make(map[string]int64, len(files))
+	for _, f := range files {
+		sizes[f.SHA256] = f.Size
+	}
+	var total int64
+	for n, digest := range missing {
+		if total += sizes[digest]; total > message.Window {
+			return missing[:max(1, n)]
+		}
+	}
+	return missing
+}
+
 func (a *Agent) want() {
-	if len(a.pause.missing) > 0 {
-		a.send(&message.BlobWant{Items: slices.Clone(a.pause.missing)})
+	if len(a.pause.missing) == 0 {
+		return
+	}
+	want := &message.BlobWant{Items: slices.Clone(a.pause.missing)}
+	if message.Large(a.files()) {
+		want.Length = message.Window
+	}
+	a.send(want)
+}
+
+// fetch gets the contents of files ahead of their use.
+func (a *Agent) fetch(m *message.FilesFetch) {
+	if reason := a.wrongFiles(m.Files); reason != "" {
+		a.refuse(reason)
+	} else {
+		a.await(m.Files)
 	}
 }
 
@@ -163,6 +198,9 @@ func (a *Agent) chunk(c *message.BlobChunk) {
 		a.abandon(message.Failed, fmt.Sprintf("the file %q has %d bytes instead of %d", a.files()[at].Name, c.Total, a.files()[at].Size))
 	default:
 		a.do(StoreChunk{Chunk: c})
+		if end := c.Offset + int64(len(c.Data)); end%message.Window == 0 && end < c.Total && message.Large(a.files()) {
+			a.send(&message.BlobWant{Items: []string{c.SHA256}, Offset: end, Length: message.Window})
+		}
 	}
 }
 
@@ -176,7 +214,11 @@ func (a *Agent) chunkStored(e ChunkStored) {
 		if e.Complete {
 			a.pause.missing = slices.Delete(slices.Clone(a.pause.missing), at, at+1)
 		}
-		a.progress()
+		if len(a.pause.missing) == 0 && message.Large(a.files()) { // the next window
+			a.do(CheckFiles{ID: a.pause.id, Files: a.files()})
+		} else {
+			a.progress()
+		}
 	}
 }
 

@@ -220,7 +220,7 @@ func TestFilesRefused(t *testing.T) {
 		many[k] = message.File{Name: fmt.Sprint("f", k), SHA256: digest(1), Mode: "0644"}
 	}
 	big := recipe("a", "b")
-	big[0].Size, big[1].Size = 32<<20, 32<<20+1
+	big[0].Size, big[1].Size = message.MaxRequestSize/2, message.MaxRequestSize/2+1
 	setuid := recipe("a")
 	setuid[0].Mode = "4755"
 	tests := map[string][]message.File{

@@ -245,6 +245,9 @@ func (a *Agent) dispatchRare(m *message.Envelope) {
 	case *message.ProbesSet:
 		a.result.Path = b.Path
 		a.setProbes(b)
+	case *message.FilesFetch:
+		a.result.Path = b.Path
+		a.fetch(b)
 	case *message.LogLevel:
 		a.do(SetLogLevel{Level: b.Level, Logger: b.Logger})
 	case *message.LogsGather:
@@ -273,7 +276,8 @@ func (a *Agent) finish() {
 // reports reports whether the manager gets the result of the current message.
 func (a *Agent) reports(m *message.Envelope) bool {
 	switch m.Body.(type) {
-	case *message.InstanceRequest, *message.InstanceDrain, *message.InstanceWeight, *message.ProbeQuery:
+	case *message.InstanceRequest, *message.InstanceDrain, *message.InstanceWeight, *message.ProbeQuery,
+		*message.FilesFetch:
 		return true
 	case *message.ModelSet, *message.ProbesSet:
 		return a.result.Outcome == message.Rejected || a.result.Outcome == message.Failed

@@ -62,7 +62,7 @@ type Config struct {
 	Cascade          agent.Cascade
 	OnReboot         agent.OnReboot
 	ScriptsOnRestart bool
-	MaxRecipeBytes   int64         // of the files of one request; 64 MiB when zero (MS-65)
+	MaxRecipeBytes   int64         // of the files of one request; 3 GiB when zero (MS-65)
 	Timeout          time.Duration // time limit of a recipe without its own; 15 min when zero (PL-70)
 	// Drain is how long a recipe may continue after a shutdown request. Then it is cancelled. 60 s when zero.
 	Drain time.Duration

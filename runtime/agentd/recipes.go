@@ -171,6 +171,9 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 		if err == nil && strings.EqualFold(r.View.Installer, script.Name) {
 			err = script.New().Initialize(ctx, c) // scripts call each other, so all must be executable
 		}
+		if uid, gid, _ := process.Owner(r.View.Policy.User); err == nil && uid >= 0 { // a new account gets them later
+			err = files.GivePrivate(c.Dir, uid, gid)
+		}
 		return err
 	case r.Op == lifecycle.Initialize:
 		return files.Write(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)

@@ -85,6 +85,8 @@ type Recipe struct {
 type Supply struct {
 	App, Path string
 	Items     []string // SHA-256
+	// Offset and Length are those of message.BlobWant.
+	Offset, Length int64
 }
 
 // Chunk is an event: a piece of a file for an agent.

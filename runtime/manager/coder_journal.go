@@ -448,7 +448,7 @@ func (a *app) soundRest(queued uint64) error {
 		}
 		switch r.body.(type) {
 		case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain, *message.InstanceWeight,
-			*message.ProbeQuery:
+			*message.ProbeQuery, *message.FilesFetch:
 		default:
 			return errors.New("an open request has the wrong type")
 		}

@@ -67,7 +67,7 @@ func (m *Manager) passed(a *app, e *message.Envelope) {
 	case *message.LogsChunk:
 		m.do(Logged{App: a.name, Machine: at, LogsChunk: b})
 	case *message.BlobWant:
-		m.do(Supply{App: a.name, Path: at, Items: b.Items})
+		m.do(Supply{App: a.name, Path: at, Items: b.Items, Offset: b.Offset, Length: b.Length})
 	}
 }
 
@@ -259,8 +259,11 @@ func (m *Manager) result(a *app, b *message.RequestResult) {
 	if request.own {
 		m.touch(a)
 		m.wakeWaiter(request.waiter)
-		if query, is := request.body.(*message.ProbeQuery); is {
-			m.queryAnswered(a, query, b)
+		switch asked := request.body.(type) {
+		case *message.ProbeQuery:
+			m.queryAnswered(a, asked, b)
+		case *message.FilesFetch:
+			a.fetchAnswered(b, asked.Path)
 		}
 		return
 	}

@@ -74,14 +74,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 	}
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
-	former, leaving := &Versions{graph: a.graph, recipes: old.recipes}, map[string]bool{}
-	for _, path := range a.rollout.leaving() {
-		if top, ok := a.paths[path]; ok {
-			for _, i := range a.below(top) {
-				leaving[a.nodes[i].path] = true
-			}
-		}
-	}
+	former, leaving := &Versions{graph: a.graph, recipes: old.recipes}, a.leavingPaths()
 	for k := range a.hosts {
 		if a.hosts[k].node < 0 || a.hosts[k].model == "" {
 			continue
@@ -99,6 +92,19 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 		}
 	}
 	return nil
+}
+
+// leavingPaths returns the instances that the rollout is going to remove.
+func (a *app) leavingPaths() map[string]bool {
+	leaving := map[string]bool{}
+	for _, path := range a.rollout.leaving() {
+		if top, ok := a.paths[path]; ok {
+			for _, i := range a.below(top) {
+				leaving[a.nodes[i].path] = true
+			}
+		}
+	}
+	return leaving
 }
 
 // addChangedFiles adds the files that an instance lacks to a message. It reports whether there is a change.

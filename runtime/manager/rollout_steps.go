@@ -59,7 +59,7 @@ func (m *Manager) beginStep(a *app) {
 	r.status.NoReturn = cmp.Or(r.status.NoReturn, step.NoReturn)
 	_, weighs := step.Op.(Weigh)
 	_, watches := step.Op.(Watch)
-	if m.executeStep(a, &o); o.path != "" || o.failed || weighs || watches {
+	if m.executeStep(a, &o); o.path != "" || o.failed || weighs || watches || o.checks != nil {
 		r.open = append(r.open, o)
 	} else {
 		r.status.Done++
@@ -110,6 +110,8 @@ func (m *Manager) operateStep(a *app, o *openStep, op Op) []error {
 		return one(m.weigh(a, op))
 	case Watch:
 		m.beginWatch(a, o, op)
+	case SetRecipes:
+		return m.changeRecipes(a, o, op)
 	default:
 		return m.operate(Do{ID: a.rollout.corr, App: a.name, Op: op})
 	}
@@ -270,6 +272,8 @@ func (m *Manager) progressOf(a *app, o *openStep) progress {
 		return m.progressOfWeigh(a, o, op)
 	case Watch:
 		return m.progressOfWatch(a, o, op)
+	case SetRecipes:
+		return m.progressOfFetch(a, o)
 	}
 	top, there := a.paths[o.path]
 	if !there {

@@ -133,8 +133,8 @@ func namesLater(file string) bool {
 
 // IsProbeFile reports whether a file of a recipe has probes, their parameters or their parsed form. No recipe reads it.
 func IsProbeFile(name string) bool {
-	return strings.HasSuffix(strings.TrimSuffix(name, ".properties"), ".measures") ||
-		strings.HasSuffix(name, message.ParsedProbes)
+	return !strings.HasPrefix(name, filesFolder) && (strings.HasSuffix(name, message.ParsedProbes) ||
+		strings.HasSuffix(strings.TrimSuffix(name, ".properties"), ".measures"))
 }
 
 // checksum returns a part of a version. It is at least 2, because 0 and 1 have a meaning of their own.

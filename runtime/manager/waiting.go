@@ -372,6 +372,8 @@ func (w waiting) about() string {
 		return b.Path
 	case *message.ProbeQuery:
 		return b.Path
+	case *message.FilesFetch:
+		return b.Path
 	case *message.InstanceAdd:
 		return b.Parent + "/" + b.Node.Name
 	}

@@ -130,14 +130,14 @@ func (m *Manager) supply(ctx context.Context, s manager.Supply) {
 
 // send posts a file in chunks.
 func (m *Manager) send(s manager.Supply, digest string) error {
-	for offset := int64(0); ; {
+	for offset := s.Offset; ; {
 		piece, total, err := m.store.Blob(digest, offset, message.MaxChunk)
 		if err != nil {
 			return err
 		}
 		m.pieces.Add(1)
 		m.loop.Post(manager.Chunk{App: s.App, Path: s.Path, Data: &message.BlobChunk{SHA256: digest, Offset: offset, Total: total, Data: piece}})
-		if offset += int64(len(piece)); offset >= total {
+		if offset += int64(len(piece)); offset >= total || s.Length > 0 && offset-s.Offset >= s.Length {
 			return nil
 		}
 		if len(piece) == 0 {

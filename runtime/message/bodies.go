@@ -18,7 +18,7 @@ type File struct {
 	Name   string // relative, slash separated
 	SHA256 string
 	Size   int64
-	Mode   string // "0644" or "0755"
+	Mode   string // permissions such as "0644", ModeLink or ModePack
 	Data   []byte // content of a small file, else nil
 }
 

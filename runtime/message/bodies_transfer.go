@@ -26,6 +26,12 @@ type (
 		Settings map[string]string // as in user data
 		Deadline time.Time
 	}
+	// FilesFetch makes an agent get the contents of files that an instance is going to need. It writes none of them. A
+	// RequestResult follows.
+	FilesFetch struct {
+		Path  string
+		Files []File
+	}
 	// BlobChunk is a piece of a file that an agent requested (MS-65).
 	BlobChunk struct {
 		SHA256        string
@@ -38,7 +44,11 @@ type (
 // More messages of an agent to the manager.
 type (
 	// BlobWant requests the content of files by digest.
-	BlobWant struct{ Items []string }
+	BlobWant struct {
+		Items []string
+		// Offset and Length select a part of each; Length 0 is all that follows.
+		Offset, Length int64
+	}
 	// LogsChunk is a piece of a log.
 	LogsChunk struct {
 		Request, File string
@@ -66,10 +76,12 @@ const ParsedProbes = ".measures.json"
 
 // The limits of a file transfer (MS-65).
 const (
-	MaxChunk    = 512 << 10 // bytes of a file in one message
-	MaxFiles    = 5000      // of one request
-	MaxFileSize = 64 << 20  // bytes of all files of one request, by default
-	MaxInline   = 16 << 10  // bytes of a file that can be part of a request
+	MaxChunk       = 512 << 10 // bytes of a file in one message
+	MaxFiles       = 5000      // of one request
+	MaxFileSize    = 64 << 20  // bytes of all files of one request before SourcesProtocol
+	MaxRequestSize = 3 << 30   // bytes of all files of one request, by default
+	Window         = 8 << 20   // bytes that an agent requests at a time if its files are Large
+	MaxInline      = 16 << 10  // bytes of a file that can be part of a request
 )
 
 func (*ProbesSet) Type() string       { return "probes.set" }
@@ -77,6 +89,7 @@ func (*LogLevel) Type() string        { return "log.level" }
 func (*LogsGather) Type() string      { return "logs.gather" }
 func (*MessagingSwitch) Type() string { return "messaging.switch" }
 func (*BlobChunk) Type() string       { return "blob.chunk" }
+func (*FilesFetch) Type() string      { return "files.fetch" }
 func (*BlobWant) Type() string        { return "blob.want" }
 func (*LogsChunk) Type() string       { return "logs.chunk" }
 func (*ProbeReport) Type() string     { return "probe.report" }

@@ -121,6 +121,12 @@ func samples() []Body {
 		&InstanceWeight{Path: "/vm 1/mysql", Weight: MaxWeight},
 		&InstanceWeight{Path: "/vm 1/mysql", Reset: true},
 		&ProbeQuery{Path: "/vm 1/mysql", Event: "errors", Within: 2 * time.Minute},
+		&FilesFetch{Path: "/vm 1/web", Files: []File{
+			{Name: "files/a.py", SHA256: strings.Repeat("0a", 32), Size: 10240, Mode: ModePack},
+			{Name: "files/b.py", SHA256: strings.Repeat("0b", 32), Size: 4, Mode: ModeLink},
+			{Name: "files/key", SHA256: strings.Repeat("0c", 32), Size: 9, Mode: "0600"},
+		}},
+		&BlobWant{Items: []string{strings.Repeat("0a", 32)}, Offset: Window, Length: Window},
 	}
 }
 

@@ -23,6 +23,11 @@ func (b *ProbesSet) walk(c *coder) {
 	c.version("version", &b.Version)
 }
 
+func (b *FilesFetch) walk(c *coder) {
+	c.path("path", &b.Path)
+	c.files("files", &b.Files, required)
+}
+
 func (b *LogLevel) walk(c *coder) {
 	c.oneOf("level", &b.Level, LevelOff, LevelError, LevelWarn, LevelInfo, LevelDebug, LevelTrace)
 	c.Opt("logger", &b.Logger)
@@ -50,7 +55,9 @@ func (c *coder) files(name string, l *[]File, n jsoncodec.Need) {
 		c.fileName("name", &f.Name)
 		c.digest("sha256", &f.SHA256)
 		number(c, "size", &f.Size, required)
-		c.oneOf("mode", &f.Mode, "0644", "0755")
+		if c.Text("mode", &f.Mode); c.Reading && !IsMode(f.Mode) {
+			c.Fail("mode", "%q is not one of 0644, 0755, other permissions, link, pack", f.Mode)
+		}
 		if c.Bytes("data", &f.Data, omitempty); c.Reading && f.Data != nil && int64(len(f.Data)) != f.Size {
 			c.Fail("data", "has %d bytes, not %d", len(f.Data), f.Size)
 		}
@@ -81,6 +88,8 @@ func (b *BlobChunk) walk(c *coder) {
 
 func (b *BlobWant) walk(c *coder) {
 	c.Texts("items", &b.Items, required)
+	number(c, "offset", &b.Offset, omitempty)
+	number(c, "length", &b.Length, omitempty)
 	if !c.Reading {
 		return
 	}

@@ -36,22 +36,23 @@ var ErrMissing = errors.New("the content is missing")
 // were not used for the longest time are deleted.
 type Blobs struct {
 	dir   string
-	limit int64
+	least int64 // the limit without large requests
 
-	mu   sync.Mutex
-	size int64 // of all files in the store
-	now  func() time.Time
+	mu    sync.Mutex
+	limit int64
+	size  int64 // of all files in the store
+	now   func() time.Time
 }
 
-// Limit is the default limit of a store in bytes: four times the largest request.
-const Limit = 4 * MaxBytes
+// Limit is the default limit of a store in bytes. It grows by the size of the largest request that is message.Large.
+const Limit = 4 * message.MaxFileSize
 
 // OpenBlobs opens the store in a folder, and creates the folder if necessary. limit is in bytes; Limit when zero.
 func OpenBlobs(dir string, limit int64) (*Blobs, error) {
 	if limit <= 0 {
 		limit = Limit
 	}
-	b := &Blobs{dir: dir, limit: limit, now: time.Now}
+	b := &Blobs{dir: dir, least: limit, limit: limit, now: time.Now}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create the blob store: %w", err)
 	}
@@ -80,14 +81,22 @@ func (b *Blobs) Has(digest string) bool {
 // Missing returns the digests of the files whose content is neither inlined nor in the store: each once, in their
 // order. Existing contents are marked as used, so that they are not deleted before the files are written.
 func (b *Blobs) Missing(list []message.File) (digests []string) {
+	seen, total := make(map[string]bool, len(list)), int64(0)
 	for _, f := range list {
+		again := seen[f.SHA256]
+		seen[f.SHA256], total = again || f.Data == nil, total+f.Size
 		switch {
-		case f.Data != nil || f.Size == 0 || slices.Contains(digests, f.SHA256):
+		case f.Data != nil || f.Size == 0 || again:
 		case b.Has(f.SHA256):
 			_ = os.Chtimes(b.whole(f.SHA256), time.Time{}, b.now()) // errors only affect the order of deletion
 		default:
 			digests = append(digests, f.SHA256)
 		}
+	}
+	if message.Large(list) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.limit = max(b.limit, b.least+total)
 	}
 	return digests
 }
@@ -96,6 +105,8 @@ func (b *Blobs) Missing(list []message.File) (digests []string) {
 // skipped, so a transfer can start again from the beginning. Errors are ErrGap, ErrDigest, ErrRefused for invalid
 // pieces, and those of the disk.
 func (b *Blobs) Put(c *message.BlobChunk) (whole bool, err error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	size := int64(len(c.Data))
 	switch {
 	case !isDigest(c.SHA256):
@@ -107,8 +118,6 @@ func (b *Blobs) Put(c *message.BlobChunk) (whole bool, err error) {
 	case size == 0 && c.Total > 0:
 		return false, refuse("an empty piece")
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
 	if b.Has(c.SHA256) {
 		return true, nil
 	}

@@ -6,15 +6,19 @@
 package files
 
 import (
+	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -24,9 +28,9 @@ import (
 
 // The limits of MS-65.
 const (
-	MaxName  = 512      // bytes of a name
-	MaxFiles = 5000     // of a request
-	MaxBytes = 64 << 20 // of a request, by default
+	MaxName  = 512                    // bytes of a name
+	MaxFiles = 5000                   // of a request
+	MaxBytes = message.MaxRequestSize // of a request, by default
 )
 
 // ErrRefused is in every error about invalid files. The request is rejected and nothing was written.
@@ -47,8 +51,8 @@ func Check(list []message.File, limit int64) error {
 		if err := CheckName(f.Name); err != nil {
 			return err
 		}
-		if f.Mode != "0644" && f.Mode != "0755" {
-			return refuse("%s has the mode %q; only 0644 and 0755 are allowed", f.Name, f.Mode)
+		if err := checkMode(f); err != nil {
+			return err
 		}
 		if f.Size < 0 || f.Size > limit-total {
 			return refuse("%s: all files together have more than %d bytes", f.Name, limit)
@@ -65,6 +69,17 @@ func Check(list []message.File, limit int64) error {
 		}
 	}
 	return nil
+}
+
+// publicFolder has the files that other accounts may read (PL-73), such as the source of a program.
+const publicFolder = "files/"
+
+func checkMode(f message.File) error {
+	if f.Mode == "0644" || f.Mode == "0755" || message.IsMode(f.Mode) && strings.HasPrefix(f.Name, publicFolder) {
+		return nil
+	}
+	return refuse("%s has the mode %q; only 0644 and 0755 are allowed, and in %s links, packs and modes such as 0600",
+		f.Name, f.Mode, publicFolder)
 }
 
 // place finds two files with the same name, and a file where another file needs a folder.
@@ -131,7 +146,7 @@ type Opener func(digest string) (io.ReadCloser, error)
 
 // Write creates or empties the directory of an instance, then writes files into it (PL-20, PL-21) and verifies their
 // digests. open returns the contents that are not inlined. Directories get the mode 0700, files 0600 or 0700, and in
-// "files/" 0755, 0644 or 0755 (PL-73). It calls Check first. After a later error, the files written so far remain for
+// "files/" 0755 and their own modes (PL-73). It calls Check first. After a later error, the files written so far remain for
 // inspection.
 func Write(dir string, list []message.File, limit int64, open Opener) error {
 	if err := Check(list, limit); err != nil {
@@ -171,18 +186,55 @@ func add(dir string, list []message.File, limit int64, open Opener, replace bool
 		return fmt.Errorf("open the directory of the instance: %w", err)
 	}
 	defer root.Close()
-	if err := updateIndex(root, dir, list, replace); err != nil {
+	return writeAll(root, dir, list, open, replace)
+}
+
+// writeAll writes the files and the packs of a list, and keeps the index.
+func writeAll(root *os.Root, dir string, list []message.File, open Opener, replace bool) error {
+	plain, packed, err := members(list, open)
+	if err != nil {
+		return err
+	}
+	all, former := slices.Clone(plain), readWritten(dir)
+	now := written{modes: map[string]string{}, packs: map[string]bool{}}
+	if !replace {
+		now.modes = maps.Clone(former.modes)
+	}
+	for digest, files := range packed { // updateIndex sorts them
+		all, now.packs[digest] = append(all, files...), true
+	}
+	if err := cmp.Or(os.RemoveAll(writtenFile(dir)), updateIndex(root, dir, all, replace)); err != nil {
 		return fmt.Errorf("replace the files of the recipe: %w", err)
 	}
-	for _, f := range list {
-		if replace && unchanged(root, f) {
-			continue // a program may watch its files
+	put := func(f message.File) (err error) {
+		if f.Mode == message.ModeLink {
+			err = writeLink(root, f, open)
+		} else if !replace || former.otherMode(f) || !unchanged(root, f) { // a program may watch its files
+			err = write(root, f, open)
 		}
-		if err := write(root, f, open); err != nil {
+		if err != nil {
 			return fmt.Errorf("write %s of the recipe: %w", f.Name, err)
 		}
+		return nil
 	}
-	return nil
+	for _, f := range plain {
+		if err := put(f); err != nil {
+			return err
+		}
+	}
+	for _, f := range list {
+		if f.Mode == message.ModePack && (!replace || !former.intact(root, f.SHA256, packed[f.SHA256])) {
+			if err := readPack(f, open, true, put); err != nil {
+				return err
+			}
+		}
+	}
+	for _, f := range all {
+		if strings.HasPrefix(f.Name, publicFolder) {
+			now.modes[f.Name] = f.Mode
+		}
+	}
+	return now.save(dir)
 }
 
 // openOwn opens a directory. It returns an error if a recipe replaced the directory by a link (PL-22).
@@ -205,7 +257,7 @@ func openOwn(dir string) (*os.Root, error) {
 
 // Remove deletes the directory of an instance after its undeployment (PL-21). A missing directory is not an error.
 func Remove(dir string) error {
-	if err := errors.Join(os.RemoveAll(dir), os.RemoveAll(index(dir))); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.RemoveAll(index(dir)), os.RemoveAll(writtenFile(dir))); err != nil {
 		return fmt.Errorf("delete the directory of the instance: %w", err)
 	}
 	return nil
@@ -253,13 +305,10 @@ const unfinished = ".unfinished"
 
 // modes returns the mode of a file and of the folders created for it (PL-73).
 func modes(f message.File) (folder, file fs.FileMode) {
-	public, program := strings.HasPrefix(f.Name, "files/"), f.Mode == "0755"
-	switch {
-	case public && program:
-		return 0o755, 0o755
-	case public:
-		return 0o755, 0o644
-	case program:
+	switch permissions, _ := message.Permissions(f.Mode); {
+	case strings.HasPrefix(f.Name, publicFolder):
+		return 0o755, permissions
+	case f.Mode == "0755":
 		return 0o700, 0o700
 	}
 	return 0o700, 0o600
@@ -267,56 +316,10 @@ func modes(f message.File) (folder, file fs.FileMode) {
 
 func content(f message.File, open Opener) (io.ReadCloser, error) {
 	if f.Data != nil || f.Size == 0 {
-		return io.NopCloser(strings.NewReader(string(f.Data))), nil
+		return io.NopCloser(bytes.NewReader(f.Data)), nil
 	}
 	if open == nil {
 		return nil, errors.New("its content is missing")
 	}
 	return open(f.SHA256)
-}
-
-// Dir returns the directory of an instance (PL-20): instances/INSTALLER/PATH below the folder of the agent. The names
-// are encoded so that each instance has its own directory.
-func Dir(data, installer, instance string) string {
-	return filepath.Join(data, "instances", Encode(strings.ToLower(installer)), EncodePath(instance))
-}
-
-// DataDir returns the folder of an instance that lasts as long as its machine.
-func DataDir(data, instance string) string { return filepath.Join(data, "data", EncodePath(instance)) }
-
-// ConfigDir returns the folder of the rendered templates of an instance.
-func ConfigDir(data, instance string) string {
-	return filepath.Join(data, "config", EncodePath(instance))
-}
-
-// EncodePath encodes a path as one file name: its encoded names joined by "+". The result has at most 200 bytes.
-func EncodePath(instance string) string {
-	names := strings.Split(strings.TrimPrefix(instance, "/"), "/")
-	for i, n := range names {
-		names[i] = Encode(n)
-	}
-	return shorten(strings.Join(names, "+"))
-}
-
-// Encode encodes any text as a file name: every byte except A-Z, a-z, 0-9, _ and - becomes a percent sign with two
-// hexadecimal digits. A result of more than 200 bytes is shortened to 150 bytes, "~" and half of its SHA-256 digest.
-func Encode(name string) string {
-	var b strings.Builder
-	for i := range len(name) {
-		switch c := name[i]; {
-		case isLetter(c), c >= '0' && c <= '9', c == '_', c == '-':
-			b.WriteByte(c)
-		default:
-			fmt.Fprintf(&b, "%%%02X", c)
-		}
-	}
-	return shorten(b.String())
-}
-
-func shorten(s string) string {
-	if len(s) <= 200 {
-		return s
-	}
-	sum := sha256.Sum256([]byte(s))
-	return s[:150] + "~" + hex.EncodeToString(sum[:16])
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/files"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
@@ -86,7 +87,7 @@ func (s *Supervisor) makeFolders(c *plugin.Call) error {
 }
 
 // share lets other accounts read the folder files/ of a recipe, and that of the service or job read its scripts.
-// The files keep their owner, because the agent runs the other scripts.
+// Only private files in files/ change their owner, because the agent runs the other scripts.
 func (s *Supervisor) share(c *plugin.Call) error {
 	folder := s.folder(c.View.Path)
 	if err := os.MkdirAll(folder, 0o711); err != nil {
@@ -101,6 +102,9 @@ func (s *Supervisor) share(c *plugin.Call) error {
 	}
 	uid, gid, err := process.Owner(account(c))
 	if err != nil || uid < 0 || c.Op == lifecycle.Update {
+		return err
+	}
+	if err := files.GivePrivate(c.Dir, uid, gid); err != nil {
 		return err
 	}
 	if err := reachable(c.Dir, account(c), uid); err != nil || c.View.Policy.Run != model.RunScript && !c.View.Policy.Job {

@@ -1,0 +1,96 @@
+package manager
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// filesFolder has the files of a recipe that may be large, such as the source of a program.
+const filesFolder = "files/"
+
+// changeRecipes executes the step of a rollout that changes the recipes. It stays open while their files travel.
+func (m *Manager) changeRecipes(a *app, o *openStep, op SetRecipes) []error {
+	former := a.recipes
+	if slices.ContainsFunc(a.rollout.open, func(other openStep) bool { return other.number == o.number }) {
+		former = nil // it is repeated, because a transfer has failed
+	}
+	errs := m.operate(Do{ID: a.rollout.corr, App: a.name, Op: op})
+	if len(errs) == 0 {
+		o.checks = m.fetchAhead(a, former)
+	}
+	return errs
+}
+
+// fetchAhead asks agents for the new contents that their instances get with an upgrade, so that no instance is stopped
+// while they travel. former are the recipes before the change. It returns a check for each request.
+func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks []check) {
+	changed, leaving := map[string]bool{}, a.leavingPaths()
+	for k := range int32(len(a.hosts)) {
+		if h := &a.hosts[k]; h.node < 0 || h.protocol < message.SourcesProtocol || !a.reachable(k) || !m.ready(a, k) {
+			continue
+		}
+		paths := map[string]string{} // one for each component
+		for _, i := range a.scope(k) {
+			n := &a.nodes[i]
+			if n.state == lifecycle.NotDeployed || !a.keepsVersion(i) || leaving[n.path] {
+				continue
+			}
+			component := n.decl.Component
+			if _, known := changed[component]; !known {
+				before := inherited(a.graph, former, a.graph.Component(component))
+				changed[component] = worthFetching(a.files(component), before)
+			}
+			if changed[component] {
+				paths[component] = n.path
+			}
+		}
+		for _, component := range slices.Sorted(maps.Keys(paths)) {
+			fetch := &message.FilesFetch{Path: paths[component], Files: a.files(component)}
+			checks = append(checks, m.askAhead(a, k, fetch, "", waiter{}))
+		}
+	}
+	return checks
+}
+
+// worthFetching reports whether the new contents in filesFolder take longer than a request for them. Those of a few
+// small files do not, and a save would only be slower.
+func worthFetching(now, before []message.File) bool {
+	const least, perFile = 64 << 10, 4 << 10
+	known := make(map[string]bool, len(before))
+	for _, f := range before {
+		known[f.SHA256] = true
+	}
+	var weight int64
+	for _, f := range now {
+		if !known[f.SHA256] && strings.HasPrefix(f.Name, filesFolder) {
+			weight += f.Size + perFile
+		}
+	}
+	return weight >= least
+}
+
+// fetchAnswered records a transfer that has failed in the step that waits for it.
+func (a *app) fetchAnswered(result *message.RequestResult, path string) {
+	if result.Outcome != message.Failed && result.Outcome != message.Rejected {
+		return
+	}
+	for k := range a.rollout.open {
+		if o := &a.rollout.open[k]; slices.ContainsFunc(o.checks, func(c check) bool { return c.id == result.Request }) {
+			o.failure = path + " did not get its new files: " + result.Reason
+		}
+	}
+}
+
+// progressOfFetch waits for the requests of fetchAhead. A machine that has become silent gets its files with its upgrade.
+func (m *Manager) progressOfFetch(a *app, o *openStep) progress {
+	for _, path := range m.unansweredOf(o.checks) {
+		if i, ok := a.paths[path]; ok && a.reachable(a.nodes[i].host) {
+			return m.waitsFor(a, i, "gets its new files")
+		}
+	}
+	return progress{failure: o.failure}
+}

@@ -1,0 +1,132 @@
+package files
+
+import (
+	"archive/tar"
+	"bufio"
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// The limits of what the packs of a request have.
+const (
+	maxMembers    = 200_000
+	maxMemberSize = 8 << 20
+	maxLinkSize   = 4096
+)
+
+// members returns the files in the packs of a list, without digests and contents, by the digests of the packs. plain
+// are the other files of the list, unless a pack has one with their name.
+func members(list []message.File, open Opener) (plain []message.File, packed map[string][]message.File, err error) {
+	packed, seen := map[string][]message.File{}, map[string]bool{}
+	for _, f := range list {
+		if f.Mode != message.ModePack {
+			plain = append(plain, f)
+			continue
+		}
+		err := readPack(f, open, false, func(member message.File) error {
+			if packed[f.SHA256] = append(packed[f.SHA256], member); len(seen) > 2*maxMembers {
+				return refuse("more than %d files", maxMembers)
+			}
+			return place(seen, member.Name)
+		})
+		if err != nil {
+			return nil, nil, fmt.Errorf("read the pack with %s: %w", f.Name, err)
+		}
+	}
+	plain = slices.DeleteFunc(plain, func(f message.File) bool { return seen[f.Name] })
+	for _, f := range plain {
+		if err := place(seen, f.Name); err != nil {
+			return nil, nil, err
+		}
+	}
+	return plain, packed, nil
+}
+
+// readPack calls visit for the files of a pack. With contents they have Data and SHA256, and the digest of the pack is
+// verified at its end.
+func readPack(pack message.File, open Opener, contents bool, visit func(message.File) error) error {
+	from, err := content(pack, open)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	sum, in := sha256.New(), io.Reader(from) // package tar skips contents by seeking
+	if contents {
+		in = bufio.NewReaderSize(io.TeeReader(from, sum), 64<<10)
+	}
+	for archive := tar.NewReader(in); ; {
+		header, err := archive.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return err
+		}
+		f, err := memberOf(header)
+		if err == nil && contents {
+			if f.Data == nil {
+				f.Data = make([]byte, f.Size)
+				_, err = io.ReadFull(archive, f.Data)
+			}
+			own := sha256.Sum256(f.Data)
+			f.SHA256 = hex.EncodeToString(own[:])
+		}
+		if err == nil {
+			err = visit(f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if contents && hex.EncodeToString(sum.Sum(nil)) != pack.SHA256 {
+		return ErrDigest
+	}
+	return nil
+}
+
+func memberOf(h *tar.Header) (message.File, error) {
+	f := message.File{Name: h.Name, Size: h.Size, Mode: message.ModeOf(fs.FileMode(h.Mode))}
+	if h.Typeflag == tar.TypeSymlink {
+		f.Mode, f.Data, f.Size = message.ModeLink, []byte(h.Linkname), int64(len(h.Linkname))
+	} else if h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > maxMemberSize {
+		return f, refuse("%.80q is neither a link nor a file of at most %d bytes", h.Name, maxMemberSize)
+	}
+	if !strings.HasPrefix(f.Name, publicFolder) {
+		return f, refuse("%.80q is not in %s", f.Name, publicFolder)
+	}
+	return f, errors.Join(CheckName(f.Name), checkMode(f))
+}
+
+// writeLink creates a link, unless it exists. It must lead to a name in the folder of its source.
+func writeLink(root *os.Root, f message.File, open Opener) error {
+	from, err := content(f, open)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	text, err := io.ReadAll(io.LimitReader(from, maxLinkSize))
+	if sum := sha256.Sum256(text); err != nil || hex.EncodeToString(sum[:]) != f.SHA256 {
+		return cmp.Or(err, ErrDigest)
+	}
+	target := string(text)
+	if path.IsAbs(target) || !strings.HasPrefix(path.Join(path.Dir(f.Name), target)+"/", publicFolder) {
+		return refuse("the link leads to %.80q, outside of %s", target, publicFolder)
+	}
+	if now, err := root.Readlink(f.Name); err == nil && now == target {
+		return nil
+	}
+	if err := cmp.Or(root.MkdirAll(path.Dir(f.Name), 0o755), root.RemoveAll(unfinished)); err != nil {
+		return err
+	}
+	return cmp.Or(root.Symlink(target, unfinished), root.Rename(unfinished, f.Name))
+}
