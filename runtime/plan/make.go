@@ -19,6 +19,7 @@ func Make(want Want, have Have) Plan {
 		m.create()
 		return Plan{Steps: m.steps, context: want.Context}
 	}
+	want.Recipes = withDeployedModes(want, have)
 	lines := linesFor(want, have)
 	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
 	if len(want.Replace)+len(want.First) > 0 {
@@ -48,7 +49,8 @@ func compare(want Want, have Have) *maker {
 			m.busy[s.Path[:at]] = true
 		}
 	}
-	m.graphChanges, m.changedFiles = changes(have.Graph, want.App.Graph), changedFiles(have, want)
+	m.graphChanges = changes(have.Graph, want.App.Graph)
+	m.changedFiles, m.changeKinds = changedFiles(have, want)
 	m.descriptor()
 	m.level("", nil, have.Instances, want.App.Instances, have.Files)
 	m.rename()
@@ -114,6 +116,7 @@ type maker struct {
 
 	graphChanges       string              // see changes
 	changedFiles       map[string][]string // see changedFiles
+	changeKinds        map[changedFile]changeKind
 	revalued           []revalued
 	restarts           []restart
 	restartAt          map[string]bool // their paths

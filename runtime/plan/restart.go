@@ -127,7 +127,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	case inPlace && (need != message.UpToDate || r.reason != ""):
 		f.describe(&r, need, started && !f.behind[path])
 	case state == lifecycle.Deploying && !onlyProbes(f.changedFiles[i.Component]): // the new files end its recipe
-		r.detail, r.reason = withRecipes, list(f.changedFiles[i.Component])+" changed"
+		r.detail, r.reason = withRecipes, f.changeOf(i.Component, f.changedFiles[i.Component])
 	case started && (need == message.Redeploy || need == message.Restart && r.reason == "" && !f.behind[path]):
 		f.maker.outdated = append(f.maker.outdated, path)
 	}
@@ -183,9 +183,9 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 	files := slices.DeleteFunc(slices.Clone(f.changedFiles[r.old.Component]), manager.IsProbeFile)
 	switch {
 	case len(files) > 0 && values:
-		r.reason = list(files) + " changed; " + r.reason
+		r.reason = f.changeOf(r.old.Component, files) + "; " + r.reason
 	case len(files) > 0:
-		r.reason = list(files) + " changed"
+		r.reason = f.changeOf(r.old.Component, files)
 	case values:
 	case f.decls[r.path] != nil:
 		r.detail, r.reason = withValues, cmp.Or(otherData(r.old, f.decls[r.path]), "its values changed")

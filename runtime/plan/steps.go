@@ -236,7 +236,7 @@ func (m *maker) recipes() {
 		case onlyProbes(files):
 			what = ": its probes change, without a restart"
 		}
-		m.step(Step{Kind: Files, Path: path, Reason: list(files) + " changed" + what}, k)
+		m.step(Step{Kind: Files, Path: path, Reason: m.changeOf(i.Component, files) + what}, k)
 	}
 }
 
@@ -366,57 +366,4 @@ func (m *maker) start(path, reason string, after ...int) {
 
 func sameRecipes(a, b []manager.Recipe) bool {
 	return maps.EqualFunc(filesOf(a), filesOf(b), func(x, y map[string]message.File) bool { return maps.EqualFunc(x, y, sameFile) })
-}
-
-func sameFile(x, y message.File) bool { return x.SHA256 == y.SHA256 && x.Mode == y.Mode }
-
-// filesOf returns files by component and name.
-func filesOf(list []manager.Recipe) map[string]map[string]message.File {
-	all := make(map[string]map[string]message.File, len(list))
-	for _, r := range list {
-		if len(r.Files) == 0 {
-			continue
-		}
-		all[r.Component] = make(map[string]message.File, len(r.Files))
-		for _, f := range r.Files {
-			all[r.Component][f.Name] = f
-		}
-	}
-	return all
-}
-
-// changedFiles returns the names of changed files for each component that uses them: its own files, else those of the
-// component that it extends (PL-10). Parsed probes are left out, because users do not write them.
-func changedFiles(have Have, want Want) map[string][]string {
-	before, after := filesOf(have.Recipes), filesOf(want.Recipes)
-	changed := map[string][]string{}
-	for _, c := range want.App.Graph.Components() {
-		old := map[string]message.File(nil)
-		if was := have.Graph.Component(c.Name); was != nil {
-			old = effective(have.Graph, was, before)
-		}
-		now := effective(want.App.Graph, c, after)
-		both := maps.Clone(old)
-		if both == nil {
-			both = map[string]message.File{}
-		}
-		maps.Copy(both, now)
-		for _, name := range slices.Sorted(maps.Keys(both)) {
-			x, had := old[name]
-			y, has := now[name]
-			if parsed := strings.HasSuffix(name, message.ParsedProbes); !parsed && (had != has || !sameFile(x, y)) {
-				changed[c.Name] = append(changed[c.Name], name)
-			}
-		}
-	}
-	return changed
-}
-
-func effective(g *model.Graph, c *model.Component, files map[string]map[string]message.File) map[string]message.File {
-	for _, super := range g.Supers(c) {
-		if own := files[super.Name]; own != nil {
-			return own
-		}
-	}
-	return nil
 }

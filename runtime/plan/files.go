@@ -1,0 +1,129 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// withDeployedModes returns the wanted recipes with the modes that their scripts have in the deployment. Agents make
+// all scripts executable, so these modes mean nothing, but the versions of deployed instances contain them.
+func withDeployedModes(want Want, have Have) []manager.Recipe {
+	g, deployed, list := want.App.Graph, filesOf(have.Recipes), slices.Clone(want.Recipes)
+	for k, r := range want.Recipes {
+		if c := g.Component(r.Component); c == nil || !strings.EqualFold(g.Installer(c), "script") {
+			continue
+		}
+		list[k].Files = slices.Clone(r.Files)
+		for n, f := range r.Files {
+			if old, had := deployed[r.Component][f.Name]; had && strings.HasPrefix(f.Name, "scripts/") {
+				list[k].Files[n].Mode = old.Mode
+			}
+		}
+	}
+	return list
+}
+
+// changeOf says how some of the changed files of a component have changed.
+func (m *maker) changeOf(component string, names []string) string {
+	var contents, modes, packs []string
+	for _, name := range names {
+		switch m.changeKinds[changedFile{component, name}] {
+		case modeChanged:
+			modes = append(modes, name)
+		case packChanged:
+			packs = append(packs, name)
+		default:
+			contents = append(contents, name)
+		}
+	}
+	var parts []string
+	if contents != nil {
+		parts = append(parts, list(contents)+" changed")
+	}
+	if packs != nil {
+		parts = append(parts, "files near "+some(packs, "place")+" changed")
+	}
+	if modes != nil {
+		parts = append(parts, "mode changed: "+list(modes))
+	}
+	return strings.Join(parts, "; ")
+}
+
+type changedFile struct{ component, name string }
+
+type changeKind uint8
+
+const (
+	contentChanged changeKind = iota
+	modeChanged
+	packChanged // one of the files that follow it in its pack, or the file itself
+)
+
+func kindOfChange(old, now message.File) changeKind {
+	switch {
+	case old.Mode == message.ModePack || now.Mode == message.ModePack:
+		return packChanged
+	case old.SHA256 == now.SHA256 && old.Mode != message.ModeLink && now.Mode != message.ModeLink:
+		return modeChanged
+	}
+	return contentChanged
+}
+
+func sameFile(x, y message.File) bool { return x.SHA256 == y.SHA256 && x.Mode == y.Mode }
+
+// filesOf returns files by component and name.
+func filesOf(list []manager.Recipe) map[string]map[string]message.File {
+	all := make(map[string]map[string]message.File, len(list))
+	for _, r := range list {
+		if len(r.Files) == 0 {
+			continue
+		}
+		all[r.Component] = make(map[string]message.File, len(r.Files))
+		for _, f := range r.Files {
+			all[r.Component][f.Name] = f
+		}
+	}
+	return all
+}
+
+// changedFiles returns the names of changed files for each component that uses them: its own files, else those of the
+// component that it extends (PL-10). Parsed probes are left out, because users do not write them.
+func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]changeKind) {
+	before, after := filesOf(have.Recipes), filesOf(want.Recipes)
+	changed, kinds := map[string][]string{}, map[changedFile]changeKind{}
+	for _, c := range want.App.Graph.Components() {
+		old := map[string]message.File(nil)
+		if was := have.Graph.Component(c.Name); was != nil {
+			old = effective(have.Graph, was, before)
+		}
+		now := effective(want.App.Graph, c, after)
+		both := maps.Clone(old)
+		if both == nil {
+			both = map[string]message.File{}
+		}
+		maps.Copy(both, now)
+		for _, name := range slices.Sorted(maps.Keys(both)) {
+			x, had := old[name]
+			y, has := now[name]
+			if parsed := strings.HasSuffix(name, message.ParsedProbes); !parsed && (had != has || !sameFile(x, y)) {
+				changed[c.Name] = append(changed[c.Name], name)
+				kinds[changedFile{c.Name, name}] = kindOfChange(x, y)
+			}
+		}
+	}
+	return changed, kinds
+}
+
+func effective(g *model.Graph, c *model.Component, files map[string]map[string]message.File) map[string]message.File {
+	for _, super := range g.Supers(c) {
+		if own := files[super.Name]; own != nil {
+			return own
+		}
+	}
+	return nil
+}
