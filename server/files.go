@@ -61,8 +61,8 @@ func (u uploads) folder(digest string) (string, error) {
 
 // add makes the folder for a list of files, unless contents are missing.
 func (u uploads) add(list api.FileList) (api.Upload, error) {
-	if len(list.Files) > template.MaxEntries {
-		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d", template.MaxEntries)
+	if len(list.Files) > template.MaxPushedEntries {
+		return api.Upload{}, api.ErrBadRequest.Errorf("take the files: there are more than %d", template.MaxPushedEntries)
 	}
 	upload := api.Upload{Digest: digestOf(list)}
 	if _, absent := u.folder(upload.Digest); absent == nil {
@@ -146,7 +146,7 @@ func (u uploads) write(dir string, fill func(dir string) error) error {
 }
 
 func copyFiles(dir string, list api.FileList, contents map[string]string) error {
-	left := int64(template.MaxUnpacked) // a list can name one content many times
+	left := int64(template.MaxPushed) // a list can name one content many times
 	for _, f := range list.Files {
 		name, mode := filepath.Join(dir, f.Path), fs.FileMode(0o600)
 		if f.SHA256 == "" {
@@ -160,7 +160,7 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 		}
 		content, err := os.ReadFile(contents[f.SHA256])
 		if left -= int64(len(content)); left < 0 {
-			return api.ErrBadRequest.Errorf("they have more than %d MiB", template.MaxUnpacked>>20)
+			return api.ErrBadRequest.Errorf("they have more than %d MiB", template.MaxPushed>>20)
 		}
 		if err == nil && fmt.Sprintf("%x", sha256.Sum256(content)) != f.SHA256 {
 			err = fmt.Errorf("%s changed meanwhile; try again", f.Path)
@@ -188,14 +188,14 @@ func (u uploads) receive(body io.Reader) error {
 		return err
 	}
 	archive := tar.NewReader(body)
-	for left := int64(template.MaxUnpacked); ; {
+	for left := int64(template.MaxPushed); ; {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		var content []byte
 		if err == nil && header.Size > left {
-			err = fmt.Errorf("they have more than %d MiB", template.MaxUnpacked>>20)
+			err = fmt.Errorf("they have more than %d MiB", template.MaxPushed>>20)
 		} else if err == nil {
 			content, err = io.ReadAll(archive)
 		}

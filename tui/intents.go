@@ -73,7 +73,10 @@ func (m *Model) selects(s pane.Selected) {
 func (sh *shared) unsaved() []string { return slices.Sorted(maps.Keys(sh.snap.Dirty)) }
 
 // Disk reports that files in a folder have changed.
-type Disk struct{ Workspace *workspace.Workspace }
+type Disk struct {
+	Workspace *workspace.Workspace
+	Source    bool // see watch.Look
+}
 
 // replace replaces the text of a file as one undo step. The file is opened in the editor for this.
 func (tx *texts) replace(file, old, text string) {

@@ -223,6 +223,9 @@ func (tx *texts) diskChanged(d Disk) {
 		return
 	}
 	tx.later(tx.rescan(tx.ws))
+	if d.Source { // the workspace has neither hidden files nor those outside of it
+		tx.applySaved()
+	}
 	if tx.cfg.Watch != nil {
 		tx.later(tx.cfg.Watch(tx.ws))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/sources"
 )
 
 // Watcher returns a function for Config.Watch that uses file system notifications, until ctx ends. It belongs to one
@@ -16,14 +17,15 @@ func Watcher(ctx context.Context) func(*workspace.Workspace) tea.Cmd {
 	return func(ws *workspace.Workspace) tea.Cmd {
 		looks := folders[ws]
 		if looks == nil {
-			looks = watch.Start(ctx, ws.Dir())
+			looks = watch.StartScoped(ctx, ws.Dir(), sources.ScopeOf)
 			folders[ws] = looks
 		}
 		return func() tea.Msg {
-			if _, open := <-looks; !open {
+			look, open := <-looks
+			if !open {
 				return nil
 			}
-			return Disk{Workspace: ws}
+			return Disk{Workspace: ws, Source: look.Source}
 		}
 	}
 }

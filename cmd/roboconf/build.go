@@ -118,7 +118,7 @@ func (b buildStep) engines(ctx context.Context, root, name string) (from docker.
 	return from, true, nil
 }
 
-// allow refuses a build that reads outside of its project, unless the user has allowed that.
+// allow refuses a build or a push that reads outside of its project, unless the user has allowed that.
 func (b buildStep) allow(uses []trust.Use) error {
 	store, err := trusted()
 	if err != nil || b.trust {

@@ -79,6 +79,9 @@ func openRemote(dir, name string, o remote.Options) (*remote.Application, error)
 		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
 			"use hosts or a container engine", deployment.In(dir, name), e.Manager)
 	}
+	if o.Allow == nil {
+		o.Allow = buildStep{dir: dir}.allow
+	}
 	o.Platforms, o.Lock = platforms(), lockOf(deployment.In(dir, name))
 	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, serveWord, server.Committed(), selectorOf(dir, name).command
 	if e.Manager.IsPod() {
@@ -95,7 +98,7 @@ func connect(
 	reference string, far remote.Options, adjust func(*server.Gateway),
 ) (d deployed, disconnect func() error, err error) {
 	if usesLogin(reference) {
-		return connectLogin(reference)
+		return connectLogin(reference, far.Allow)
 	}
 	r, err := remoteOf(reference, far)
 	if err != nil {

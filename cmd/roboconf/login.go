@@ -133,7 +133,7 @@ func usesLogin(reference string) bool {
 }
 
 // connectLogin is connect for a reference that uses a login.
-func connectLogin(reference string) (d deployed, disconnect func() error, err error) {
+func connectLogin(reference string, allow remote.Consent) (d deployed, disconnect func() error, err error) {
 	n := namedBy(reference)
 	n.Lock = lockOf(deployment.In(n.Dir, n.Environment))
 	l, err := logins.Find(n)
@@ -142,6 +142,9 @@ func connectLogin(reference string) (d deployed, disconnect func() error, err er
 	}
 	if err != nil {
 		return d, nil, err
+	}
+	if d.manager.Allow = allow; allow == nil {
+		d.manager.Allow = buildStep{dir: n.Dir}.allow
 	}
 	d.Client, d.Source, d.Environment = d.manager.Client(), cmp.Or(n.Dir, n.Name, "."), n.Environment
 	return d, d.manager.Close, nil

@@ -188,7 +188,8 @@ func (o upOptions) run(ctx context.Context, s streams, dir string) (err error) {
 	ctx, s, detach := attached(ctx, s)
 	defer detach()
 	var local *server.Gateway
-	d, disconnect, err := connect(deployment.In(dir, o.environment), remote.Options{Progress: s.report},
+	far := remote.Options{Progress: s.report, Allow: o.buildStep(dir, nil).allow}
+	d, disconnect, err := connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
 			if local, g.Folder = g, true; o.verbose {
 				g.Options.Log = slog.New(slog.NewTextHandler(s.err, &slog.HandlerOptions{Level: slog.LevelDebug}))

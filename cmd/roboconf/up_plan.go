@@ -24,7 +24,8 @@ func (o upOptions) showPlan(ctx context.Context, s streams, dir string) error {
 	}
 	out := newUpWriter(s, o.selector(dir), o.format)
 	out.faults = o.faults
-	d, disconnect, err := connect(deployment.In(dir, o.environment), remote.Options{Progress: out.say},
+	far := remote.Options{Progress: out.say, Allow: o.buildStep(dir, nil).allow}
+	d, disconnect, err := connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) { g.Options.Progress, g.Folder = out.say, true })
 	if err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -226,7 +227,7 @@ func (u *upRun) work(ctx context.Context) error {
 	if u.watch { // before the files are read: applying them may take long
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
-		looks = watch.Start(watching, u.dir)
+		looks = watch.StartScoped(watching, u.dir, sources.ScopeOf)
 		<-looks // the watch is active
 	}
 	if !u.done {

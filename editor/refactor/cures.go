@@ -156,6 +156,7 @@ var drastic = map[diag.Code]bool{
 	diag.ProjNoResourceDirectory: true, diag.ProjInvalidFileLocation: true, diag.ProjUnreachableFile: true,
 	diag.RecPuppetHasNoRbcfModule: true, diag.RecScriptNoScriptsDir: true, diag.RecTargetNoProperties: true,
 	diag.CmdInexistingCommand: true, diag.RuleUnknownCommand: true,
+	diag.XSourceIgnored: true, diag.XSourceDropped: true, diag.XTooLarge: true, // machines would lose ignored files
 	diag.XUnusedExport: true, diag.XUnusedImport: true, diag.XUnusedFacet: true, diag.XNeverInstantiated: true, diag.XUnsatisfiedImport: true,
 	diag.XUnreachableComponent: true, diag.XImportDeadlock: true, diag.XValuelessExport: true, diag.XRandomInherited: true,
 	diag.XGraphPropertyInInstance: true, diag.XDataNotReplicated: true, diag.XStateInTemplate: true, diag.XAmbiguousInheritedValue: true,

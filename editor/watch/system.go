@@ -20,13 +20,14 @@ type notifier struct {
 	lost bool
 }
 
-func openSystem() (system, error) {
+// openSystem returns a notifier that reports the events for which kindOf does not return Nothing.
+func openSystem(kindOf func(fsnotify.Event) Kind) (system, error) {
 	w, err := fsnotify.NewWatcher()
 	if err != nil {
 		return nil, err
 	}
 	n := &notifier{fs: w, wake: make(chan struct{}, 1)}
-	n.done.Go(n.drain)
+	n.done.Go(func() { n.drain(kindOf) })
 	return n, nil
 }
 
@@ -48,7 +49,7 @@ func (n *notifier) close() {
 }
 
 // drain reads events as fast as they arrive, because the queue of the system would overflow.
-func (n *notifier) drain() {
+func (n *notifier) drain(kindOf func(fsnotify.Event) Kind) {
 	for {
 		select {
 		case e, ok := <-n.fs.Events:

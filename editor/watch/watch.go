@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/roboconf/workbench/model/textfile"
@@ -28,6 +29,8 @@ var usualPace = Pace{Quiet: debounceDelay, Brief: saveDelay, Limit: limit, Poll:
 type Look struct {
 	// Polling is the reason why looks are made at regular intervals; "" if the system reports changes.
 	Polling string
+	// Source means that a file of a source may have changed; see Scope.
+	Source bool
 }
 
 // Dir watches a folder and its subfolders, except hidden ones, until ctx ends. It calls changed once the watch is
@@ -37,23 +40,37 @@ type Look struct {
 // If the system cannot report changes (too many watches, a network file system, a deleted folder), Dir calls changed
 // every two seconds and tries again.
 func Dir(ctx context.Context, dir string, changed func(Look)) error {
+	return watchDir(ctx, dir, nil, changed)
+}
+
+func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Look)) error {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", dir, err)
 	}
-	w := &watcher{dir: abs, changed: changed, open: openSystem, pace: usualPace}
+	w := &watcher{dir: abs, changed: changed, pace: usualPace}
+	w.open = func() (system, error) { return openSystem(w.kindOf) }
+	if find != nil {
+		if real, err := filepath.EvalSymlinks(abs); err == nil { // as the paths of a scope
+			w.dir = real
+		}
+		w.findScope = func() *Scope { return find(w.dir) }
+	}
 	return w.run(ctx)
 }
 
 // Start runs Dir on its own goroutine, which ends with ctx. The channel holds only the newest look. It is closed when
 // the watch has ended.
-func Start(ctx context.Context, dir string) <-chan Look {
+func Start(ctx context.Context, dir string) <-chan Look { return start(ctx, dir, nil) }
+
+func start(ctx context.Context, dir string, find scopeFinder) <-chan Look {
 	looks := make(chan Look, 1)
 	go func() {
 		defer close(looks)
-		err := Dir(ctx, dir, func(l Look) {
+		err := watchDir(ctx, dir, find, func(l Look) {
 			select {
-			case <-looks: // replace the older one
+			case older := <-looks: // it is replaced
+				l.Source = l.Source || older.Source
 			default:
 			}
 			looks <- l // this is the only sender, so there is room
@@ -84,6 +101,11 @@ type watcher struct {
 	open    func() (system, error)
 	sys     system // nil if there is none
 	pace    Pace
+
+	findScope func() *Scope         // nil if the folder is no application
+	scope     atomic.Pointer[Scope] // of the last look; nil for none
+	source    atomic.Bool           // a source has changed since then
+	again     bool                  // the last look has found new folders in a source
 
 	known   map[string]bool // the files at the last look
 	touched map[string]bool // those of them that have changed since
@@ -156,9 +178,14 @@ var inRecipe = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)
 // the system, and every earlier one is seen by the caller.
 func (w *watcher) look() {
 	w.known, w.touched = map[string]bool{}, map[string]bool{}
+	source := w.source.Swap(false)
+	w.again = false
 	why := w.watch()
+	if w.again {
+		why = w.watch()
+	}
 	w.pace.Polling(why != "")
-	w.changed(Look{Polling: why})
+	w.changed(Look{Polling: why, Source: source || why != "" && w.scope.Load() != nil})
 }
 
 // watch returns the reason why the system cannot report all changes, "" if it can.
@@ -173,7 +200,7 @@ func (w *watcher) watch() string {
 	if info, err := os.Stat(w.dir); err != nil || !info.IsDir() {
 		return "the folder was deleted"
 	}
-	why := ""
+	scope, why := w.watchSources()
 	_ = filepath.WalkDir(w.dir, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -181,7 +208,7 @@ func (w *watcher) watch() string {
 		case !d.IsDir():
 			w.known[path] = true
 			return nil
-		case path != w.dir && hidden(d.Name()):
+		case path != w.dir && (hidden(d.Name()) || scope != nil && !(*scope).InModel(path, true)):
 			return fs.SkipDir
 		}
 		// The folder is read after this, so that new subfolders are reported.

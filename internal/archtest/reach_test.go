@@ -37,13 +37,16 @@ const (
 	system = `
 		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
 		internal/procmark internal/shellword internal/wal `
+	sourceParts = `
+		internal/sources internal/gitfiles internal/parallel internal/trust internal/jsoncodec runtime/lifecycle
+		runtime/message `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
-	managing = language + machines + `
+	managing = language + machines + sourceParts + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
 		runtime/target/userdata internal/javaprops internal/mail internal/webhook
 		internal/secret github.com/emersion/...
 		go.etcd.io/bbolt golang.org/x/sys `
-	fixtures = `
+	fixtures = sourceParts + `
 		internal/javaprops internal/wait internal/mail internal/webhook
 		internal/secret internal/trust internal/proxy runtime/... samples
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4 `
@@ -51,7 +54,7 @@ const (
 		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
 		runtime/platform/price runtime/api runtime/api/feed internal/phrase runtime/manager/operation runtime/plan/...
 		internal/trust internal/atomicfile `
-	platformTypes = language + machines + apiTypes + `
+	platformTypes = language + machines + apiTypes + sourceParts + `
 		internal/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
 		runtime/plugin/program runtime/platform runtime/platform/reach go.yaml.in/yaml/v4 `
 )
@@ -146,7 +149,7 @@ var mayReach = []importRule{
 	{"internal/atomicfile", leaf, ""},
 	{"internal/jsonfile", leaf, "internal/atomicfile"},
 	{"internal/boot", leaf, ""},
-	{"internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + `
+	{"internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + sourceParts + `
 		editor/... internal/checker internal/excerpt internal/readahead github.com/fsnotify/fsnotify
 		github.com/rivo/uniseg`},
 	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
@@ -187,12 +190,13 @@ var mayReach = []importRule{
 	{"internal/seed", leaf, ""},
 	{"internal/shellword", leaf, ""},
 	{"internal/sorting", leaf, ""},
+	{"internal/sources", "checks, watchers and the manager share it", language + sourceParts},
 	{"internal/sshurl", leaf, ""},
 	{"internal/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
 		model/source model/diag internal/i18n`},
 	{"internal/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
-	{"internal/userconfig", "cmd passes it to the terminal", world + apiTypes + cells + yaml + `
+	{"internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + yaml + `
 		simulator/rehearsal
 		catalogue/... course editor/... internal/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
 		runtime/environment runtime/environment/setup internal/javaprops
@@ -278,7 +282,7 @@ var mayReach = []importRule{
 		model model/source runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm`},
 	{
 		"runtime/deployment", "it selects the broker and the machines of one host, and connects them for cmd",
-		language + machines + engine + `
+		sourceParts + language + machines + engine + `
 		github.com/emersion/... internal/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
 		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
 		editor/watch golang.org/x/sys internal/mail internal/webhook
@@ -303,7 +307,8 @@ var mayReach = []importRule{
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/..."},
 	{"runtime/environment", "it reads a few small files", settings + `
 		model/decl model/image model/load model/packages model/bind internal/javaprops runtime/target`},
-	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes + `
+	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes +
+		sourceParts + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/plugin/program
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/webhook
@@ -331,14 +336,14 @@ var mayReach = []importRule{
 	{"runtime/manager/schedule", "it decides when jobs run; the caller has the clock, and runs the commands", `
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		model/job github.com/netresearch/go-cron`},
-	{"runtime/managerd", "cmd passes brokers and targets in", language + machines + apiTypes + `
+	{"runtime/managerd", "cmd passes brokers and targets in", sourceParts + language + machines + apiTypes + `
 		internal/javaprops runtime/eventloop runtime/bus internal/mail internal/webhook
 		runtime/target/userdata runtime/plan/...
 		internal/secret runtime/managerd/store runtime/target runtime/managerd/... runtime/plugin/mustache
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
 	{
 		"runtime/managerd/...", "parts of the manager's process that need neither its state machine nor its store",
-		language + "runtime/lifecycle internal/javaprops internal/jsoncodec runtime/message samples",
+		language + sourceParts + "internal/javaprops samples",
 	},
 	{"runtime/managerd/preferences", "it reads a small file for the process of a manager", settings + machines + `
 		model/bind internal/mail internal/webhook
@@ -417,7 +422,7 @@ var mayReach = []importRule{
 		runtime/target/cloud/cloudtest github.com/vmware/govmomi github.com/google/uuid golang.org/x/text`},
 	{"samples", leaf, ""},
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
-	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", world + apiTypes + `
+	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", sourceParts + world + apiTypes + `
 		docs/reference
 		editor/watch internal/javaprops internal/mail internal/webhook runtime/plugin/program
 		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
@@ -444,7 +449,7 @@ var mayReach = []importRule{
 	{"simulator/trace", inMemory, world},
 	{"simulator/trace/recorded", "it converts records that the caller passes in", apiTypes + "simulator/trace"},
 	{"simulator/whatif", inMemory, world},
-	{"tui/...", screen, world + cells + apiTypes + `
+	{"tui/...", screen, world + cells + apiTypes + sourceParts + `
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
 		runtime/plan/... editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},

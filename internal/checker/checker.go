@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/readahead"
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -39,6 +40,7 @@ type Result struct {
 type folder struct {
 	dir, abs string
 	fsys     fs.FS
+	disk     sources.Disk
 	result   *load.Result
 	memo     check.Memo
 }
@@ -50,7 +52,7 @@ type Checker struct {
 	puppet  func(manifest string) (message string, ok bool)
 }
 
-// New returns a checker for the folders of applications. ctx limits the runs of Puppet.
+// New returns a checker for the folders of applications. ctx limits the runs of Puppet and git.
 func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
 	g := &Checker{loading: o, puppet: puppetParser(ctx)}
 	for _, dir := range dirs {
@@ -58,7 +60,8 @@ func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
 		if err != nil {
 			return nil, err
 		}
-		g.folders = append(g.folders, &folder{dir: dir, abs: abs, fsys: os.DirFS(dir)})
+		disk := sources.Disk{Context: ctx, Dir: abs}
+		g.folders = append(g.folders, &folder{dir: dir, abs: abs, fsys: os.DirFS(dir), disk: disk})
 	}
 	return g, nil
 }
@@ -91,7 +94,7 @@ func (g *Checker) each(do func(i int, f *folder)) {
 func (g *Checker) checkFolder(f *folder, files fs.FS) Result {
 	beside := g.beside(f)
 	c := Result{Dir: f.dir, result: f.result, fsys: f.fsys, beside: beside}
-	c.Problems = check.With(f.result, files, g.rules(beside, &f.memo))
+	c.Problems = check.With(f.result, files, g.rules(beside, f))
 	c.Shown = c.Problems
 	return c
 }
@@ -106,8 +109,8 @@ func (g *Checker) beside(f *folder) (others []langquery.Neighbour) {
 	return others
 }
 
-func (g *Checker) rules(beside []langquery.Neighbour, memo *check.Memo) check.Options {
-	o := check.Options{Strict: g.loading.Strict, Memo: memo, Puppet: g.puppet}
+func (g *Checker) rules(beside []langquery.Neighbour, f *folder) check.Options {
+	o := check.Options{Strict: g.loading.Strict, Memo: &f.memo, Puppet: g.puppet, Disk: f.disk}
 	for _, other := range beside {
 		if !slices.Contains(o.Beside, other.Result.App) {
 			o.Beside = append(o.Beside, other.Result.App)

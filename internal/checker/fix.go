@@ -136,7 +136,7 @@ func (m *fixer) check() Result {
 	fsys := m.w.Snapshot().FS
 	m.last = load.Dir(fsys, check.Loading(fsys, m.loading), m.last)
 	c := Result{Dir: m.folder.dir, result: m.last, fsys: fsys, beside: m.beside(m.folder)}
-	c.Problems = check.With(m.last, fsys, m.rules(c.beside, &m.folder.memo))
+	c.Problems = check.With(m.last, fsys, m.rules(c.beside, m.folder))
 	return c
 }
 

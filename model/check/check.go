@@ -22,6 +22,8 @@ type Options struct {
 	// Puppet runs Puppet's own parser on a manifest and returns its message. With a Memo it is called once for each
 	// text. It is nil if Puppet is not installed; manifests are then not checked for syntax errors.
 	Puppet func(manifest string) (message string, ok bool)
+	// Disk is nil if the files of source folders are not checked.
+	Disk Disk
 }
 
 // All returns the problems of a loaded application, sorted (DIA-3) and without duplicates (DIA-2): those of the

@@ -41,8 +41,9 @@ func deployable(s *subject) []diag.Problem {
 	if m == nil {
 		m = &Memo{}
 	}
-	if m.inventory == nil || m.result == nil || !s.result.SameFiles(m.result) {
-		m.inventory = takeInventory(s.fsys, s.result.Base)
+	if m.inventory == nil || m.result == nil || !s.result.SameFiles(m.result) ||
+		!slices.Equal(s.result.GitSources(), m.result.GitSources()) {
+		m.inventory = takeInventory(s.fsys, s.result.Base, s.result.Stored())
 	}
 	found := slices.Clone(m.inventory.found)
 	if len(m.inventory.recipes) == 0 {
@@ -92,7 +93,7 @@ func tooLarge(dir string, files, bytes int) diag.Problem {
 }
 
 // takeInventory walks the files that a manager stores. It keeps only the recipe folders that may be refused.
-func takeInventory(project fs.FS, base string) *inventory {
+func takeInventory(project fs.FS, base string, stored func(name string, folder bool) bool) *inventory {
 	inv := &inventory{recipes: map[string]*recipeSize{}}
 	fsys, err := load.Model(project)
 	if err != nil {
@@ -107,7 +108,12 @@ func takeInventory(project fs.FS, base string) *inventory {
 	}
 	entries, bytes := 0, int64(0)
 	_ = rules.Walk(fsys, func(name string, d fs.DirEntry, err error) error { // the callback returns no error
-		if err != nil {
+		switch {
+		case err != nil:
+			return nil
+		case !stored(name, d.IsDir()) && d.IsDir():
+			return fs.SkipDir
+		case !stored(name, d.IsDir()):
 			return nil
 		}
 		entries++

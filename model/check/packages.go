@@ -2,16 +2,13 @@ package check
 
 import (
 	"errors"
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
-	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -113,37 +110,4 @@ func (s *subject) packageSums() map[string]string {
 		}
 	}
 	return sums
-}
-
-// sourceFolders reports the source folders of recipes that do not exist.
-func sourceFolders(s *subject) (found []diag.Problem) {
-	if s.fsys == nil || len(s.result.Overlays) == 0 {
-		return nil
-	}
-	var told []string
-	for _, c := range s.graph.Components() {
-		o := s.result.Overlays[c.Name]
-		if o == nil || o.Source == "" || slices.Contains(told, o.Source) {
-			continue
-		}
-		told = append(told, o.Source)
-		if info, err := fs.Stat(s.fsys, path.Join(s.result.Base, o.Source)); err == nil && info.IsDir() {
-			continue
-		}
-		for _, name := range o.Settings {
-			f := openRecipes(s).memo.file(s.fsys, path.Join(s.result.Base, name))
-			if e, there := f.keys().Find(load.KeySource); there {
-				found = append(found, missingSource(f, e, o.Source))
-				break
-			}
-		}
-	}
-	return found
-}
-
-func missingSource(f *recipeFile, e properties.Entry, dir string) diag.Problem {
-	return diag.Problem{
-		Code: diag.XSourceFolder, Place: f.place(e.ValueSpan), Range: f.rangeOf(e.ValueSpan),
-		Details: []diag.Detail{detail(diag.KindDirectory, dir)},
-	}
 }

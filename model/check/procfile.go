@@ -17,8 +17,12 @@ func procfiles(s *subject) (found []diag.Problem) {
 		return nil
 	}
 	for _, dir := range s.result.Sources() {
+		files := s.filesOf(dir)
+		if files == nil {
+			continue
+		}
 		read := func(name string) *recipeFile {
-			return openRecipes(s).memo.file(s.fsys, path.Join(s.result.Base, dir, name))
+			return openRecipes(s).memo.file(files, path.Join(s.result.Base, dir, name))
 		}
 		runners, procfile := s.runnersOf(dir), read(packages.Procfile)
 		if len(runners) == 0 || procfile.err != nil {

@@ -8,7 +8,8 @@ var frenchPhrases = map[string]string{
 	"write three numbers, such as 1.2.0": "écrivez trois nombres, comme 1.2.0",
 	"write names with their lowest versions, such as base 1.0, search 2.1": "écrivez des noms avec leur version " +
 		"minimale, comme base 1.0, search 2.1",
-	"write a folder inside the application, such as src": "écrivez un dossier de l'application, comme src",
+	"write a relative path, such as src or ../shop": "écrivez un chemin relatif, comme src ou ../shop",
+	"Send the files that git sees":                  "Envoyer les fichiers que git voit",
 	"to get it, run roboconf add %s; in the workbench, ^K C": "pour l'obtenir, lancez roboconf add %s ; " +
 		"dans l'atelier, ^K C",
 

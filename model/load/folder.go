@@ -246,7 +246,8 @@ func (f folder) resources(all []string) map[string][]string {
 
 func (f folder) walk() (found []string) {
 	root := path.Clean(f.path("."))
-	if l, ok := f.fsys.(Lister); ok {
+	ofProject := f.projectFolders()
+	if l, ok := f.fsys.(Lister); ok && ofProject == nil {
 		return l.List(root, f.path(graphDir))
 	}
 	// The callback never returns an error.
@@ -255,7 +256,7 @@ func (f folder) walk() (found []string) {
 		switch {
 		case d == nil || err != nil && !d.IsDir():
 			return nil
-		case err != nil, hidden && d.IsDir():
+		case err != nil, d.IsDir() && (hidden || name != root && ofProject != nil && ofProject(name)):
 			return fs.SkipDir
 		case !hidden && !d.IsDir():
 			found = append(found, name)

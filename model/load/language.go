@@ -124,9 +124,10 @@ func importedHere(from importLine) []diag.Related {
 // reportStrays reports graph and instances files that are in the wrong folder, or that no entry file imports (MOD-14).
 func (l *loader) reportStrays() {
 	slices.Sort(l.Reached)
+	ofProject := l.ofProject()
 	for _, lang := range []language{graphLanguage, instancesLanguage} {
 		for _, name := range l.listing.models {
-			if !hasExt(name, lang.ext) || l.PackageOf(name) != nil { // a package has an example and tests
+			if !hasExt(name, lang.ext) || ofProject(name) || l.PackageOf(name) != nil { // a package has an example and tests
 				continue
 			}
 			code := diag.ProjUnreachableFile

@@ -1,14 +1,12 @@
 package load
 
 import (
-	"io/fs"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/properties"
 )
 
@@ -176,32 +174,4 @@ func MergeSettings(texts []string) string {
 		}
 	}
 	return merged
-}
-
-// SourceFiles is the folder of a recipe that gets the files of KeySource.
-const SourceFiles = "files"
-
-// OutsideSource reports whether a name at the top of an application belongs to its model. A source folder "." leaves
-// these out.
-func OutsideSource(name string) bool {
-	return slices.Contains(modelFolders, name) || name == packages.LockFile || name == "output" || name == ".roboconf"
-}
-
-// sourceOf returns the folder that a value of KeySource names; "" if it is not inside the application.
-func sourceOf(value string) string {
-	if dir := path.Clean(strings.ReplaceAll(value, `\`, "/")); value != "" && fs.ValidPath(dir) {
-		return dir
-	}
-	return ""
-}
-
-// Sources returns the source folders of all recipes, sorted.
-func (r *Result) Sources() (list []string) {
-	for _, name := range slices.Sorted(maps.Keys(r.Overlays)) {
-		if dir := r.Overlays[name].Source; dir != "" {
-			list = append(list, dir)
-		}
-	}
-	slices.Sort(list)
-	return slices.Compact(list)
 }

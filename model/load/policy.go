@@ -126,7 +126,7 @@ func imageRestartType(value string) (string, *properties.Invalid) {
 
 func sourceType(value string) (string, *properties.Invalid) {
 	if sourceOf(value) == "" {
-		return "", &properties.Invalid{Reason: diag.Say("write a folder inside the application, such as src")}
+		return "", &properties.Invalid{Reason: diag.Say("write a relative path, such as src or ../shop")}
 	}
 	return value, nil
 }
@@ -290,11 +290,11 @@ func (l *loader) applySettings(policies map[string]model.Policy, folder string, 
 		if p != model.DefaultPolicy {
 			policies[c.Name] = p
 		}
-		if dir := sourceOf(v.Valid(KeySource)); dir != "" {
+		if dir, git := sourceIn(v); dir != "" {
 			if l.Overlays[c.Name] == nil {
 				l.overlay(c.Name, []string{path.Join(graphDir, folder)}, "")
 			}
-			l.Overlays[c.Name].Source, l.Overlays[c.Name].Git = dir, v.Valid(KeySourceFiles) == GitFiles
+			l.Overlays[c.Name].Source, l.Overlays[c.Name].Git = dir, git
 		}
 	}
 }

@@ -143,6 +143,8 @@ func newFeature(t *template.Template, component string, protocol int) string {
 	installer := strings.ToLower(g.Installer(g.Component(component)))
 	isInstaller := func(f message.File) bool { return f.Name == model.InstallerFile(installer) }
 	switch p := g.Policy(component); {
+	case protocol < message.SourcesProtocol && message.NeedSourcesProtocol(r.Files):
+		return "a source with links, private files or many files"
 	case protocol > 1:
 		return ""
 	case !slices.Contains(model.BuiltinInstallers(), installer) && slices.ContainsFunc(r.Files, isInstaller):

@@ -12,9 +12,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
@@ -176,7 +178,8 @@ func (f *Record) makePlan(
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
 	c.named = asDeployed(t, app)
 	stored := f.storedSecrets(t.App)
-	c.Uses = slices.Concat(hostUses(where, t, f.Source), secretUses(stored), f.mailUses())
+	c.Uses = slices.Concat(hostUses(where, t, f.Source), secretUses(stored), f.mailUses(),
+		sources.Uses(f.Source, t.GitSources))
 	if app.Damaged != "" {
 		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
@@ -229,6 +232,11 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	f.reviewImages(where, c)
 	c.Notes = slices.Concat(c.Notes, t.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
 	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
+	for _, p := range t.Findings {
+		if p.Code == diag.XSourceDropped {
+			c.Notes = append(c.Notes, "! "+p.Message(diag.English))
+		}
+	}
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {

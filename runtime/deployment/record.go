@@ -368,7 +368,7 @@ func findIn(list []Record, what string) (Record, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return Record{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder", what, sources(found))
+		return Record{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder", what, sourceList(found))
 	}
 	return Record{}, notFound(what, environment, all)
 }
@@ -386,7 +386,7 @@ func notFound(what, at string, all []Record) error {
 			places = append(places, fmt.Sprintf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
 		}
 	}
-	advice := "; there are those of " + sources(all)
+	advice := "; there are those of " + sourceList(all)
 	switch {
 	case len(places) > 0:
 		advice = "; it runs " + strings.Join(places, " and ")
@@ -402,7 +402,7 @@ func notFound(what, at string, all []Record) error {
 	return fmt.Errorf("find %q: %w%s", In(what, at), api.ErrNoDeployment, advice)
 }
 
-func sources(list []Record) string {
+func sourceList(list []Record) string {
 	names := make([]string, len(list))
 	for i, f := range list {
 		names[i] = f.Reference()

@@ -1,16 +1,20 @@
 package deployment
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"io"
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sources"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -40,10 +44,20 @@ func linkAll(from, to string) error {
 	})
 }
 
-// walkDigests passes the name and the digest of each file in a folder to take.
+// walkDigests passes the name and the digest of each file in a folder to take. For stored sources, it passes those of
+// their parts.
 func walkDigests(dir string, take func(name string, digest []byte)) error {
 	files := os.DirFS(dir)
 	return fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
+		if err == nil && name == load.StoredSources && d.IsDir() {
+			stored, err := sources.Stored(dir)
+			for _, source := range slices.Sorted(maps.Keys(stored)) {
+				for _, p := range stored[source] {
+					take(path.Join(source, p.Name), []byte(p.SHA256+p.Mode))
+				}
+			}
+			return cmp.Or(err, fs.SkipDir)
+		}
 		if err != nil || d.IsDir() || textfile.IsStray(d.Name()) {
 			return err
 		}

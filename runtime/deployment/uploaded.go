@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -64,6 +65,9 @@ type Upload struct {
 // Confine writes uploaded files to a folder, with the settings of the deployment in place of theirs. Those say what the
 // manager runs and reads on its host. Files with other settings are refused, so that no change is dropped silently.
 func (f Record) Confine(u Upload, to string) error {
+	if err := sources.Confined(u.Dir); err != nil {
+		return api.ErrFiles.Errorf("%w", err)
+	}
 	if name, err := nameOf(u.Dir); err != nil {
 		return err
 	} else if name != f.Name && !u.Joins {

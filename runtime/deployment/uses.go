@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
@@ -110,6 +111,7 @@ func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 		uses = append(uses, hostUses(provider, t, folder)...)
 		provider.Close()
 	}
+	uses = append(uses, sources.Uses(dir, t.GitSources)...)
 	return folder, slices.Concat(uses, secretUsesAnywhere(t, dir), preferenceUses(dir)), err
 }
 

@@ -45,6 +45,7 @@ type Application struct {
 type Options struct {
 	Dir       string    // the folder of the application on this host
 	Lock      string    // the file with the last build of its images; it may be missing
+	Allow     Consent   // for sources outside of the project
 	Serve     string    // the command of the program that starts a gateway
 	Committed time.Time // orders programs with one version of the API
 	Quiet     bool      // ssh asks nothing, because the terminal shows something else

@@ -11,7 +11,10 @@ import (
 	"path"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/sources"
+	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
@@ -48,8 +51,27 @@ func sendCopy(ctx context.Context, c *client.Client, copyTo func(context.Context
 	return c.SendFiles(ctx, os.DirFS(copied))
 }
 
+// Consent returns an error unless the user allows some uses of this host. nil allows none.
+type Consent func([]trust.Use) error
+
+// check refuses to send a source outside of the project without consent. The manager cannot ask for it, because it has
+// the files by then.
+func (allow Consent) check(dir string) error {
+	uses := sources.Uses(dir, load.Dir(os.DirFS(dir), load.Options{}, nil).GitSources())
+	switch {
+	case len(uses) == 0:
+		return nil
+	case allow == nil:
+		return &trust.Needed{Folder: dir, Uses: uses}
+	}
+	return allow(uses)
+}
+
 // copyModel writes the files that a manager needs to a folder, except for the environment and its targets.
-func copyModel(ctx context.Context, dir, lock string, e environment.Environment, to string) error {
+func copyModel(ctx context.Context, dir, lock string, allow Consent, e environment.Environment, to string) error {
+	if err := allow.check(dir); err != nil {
+		return err
+	}
 	if err := template.CopyModel(ctx, dir, to, settingsFiles(e)...); err != nil {
 		return fmt.Errorf("copy %s: %w", dir, err)
 	}
@@ -65,7 +87,7 @@ func copyModel(ctx context.Context, dir, lock string, e environment.Environment,
 
 // copyTo writes the files that the manager needs to a folder, with the paths of its host.
 func (r *Application) copyTo(ctx context.Context, dir string) error {
-	if err := copyModel(ctx, r.Dir, r.Lock, r.env, dir); err != nil {
+	if err := copyModel(ctx, r.Dir, r.Lock, r.Allow, r.env, dir); err != nil {
 		return err
 	}
 	keys, there := path.Join(r.state.Root, "keys", r.folder()), path.Join(r.source(), ".roboconf")

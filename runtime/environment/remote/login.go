@@ -26,6 +26,8 @@ type Named struct {
 
 // Manager is an application whose manager is reached by address and token. It does for a client what a gateway would.
 type Manager struct {
+	Allow Consent // for sources outside of the project
+
 	named      Named
 	address    string
 	transport  client.Transport
@@ -201,7 +203,7 @@ func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, erro
 func (m *Manager) copyTo(ctx context.Context, to string) error {
 	e, err := environment.Read(m.named.Dir, m.named.Environment)
 	if err == nil {
-		err = copyModel(ctx, m.named.Dir, m.named.Lock, e, to)
+		err = copyModel(ctx, m.named.Dir, m.named.Lock, m.Allow, e, to)
 	}
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model/recipe"
 )
 
@@ -18,6 +19,12 @@ import (
 const (
 	MaxEntries  = recipe.MaxApplicationEntries
 	MaxUnpacked = recipe.MaxApplicationBytes
+)
+
+// The limits of the files of a push. They leave room for a source of the largest size.
+const (
+	MaxPushedEntries = MaxEntries + 3*recipe.MaxFiles
+	MaxPushed        = MaxUnpacked + sources.MaxStored
 )
 
 // Unpack writes the content of a zip archive into a new folder (MG-14). It refuses entries outside of the folder,

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
@@ -25,10 +26,14 @@ const projectFile = "pom.xml"
 // Output is the folder of an application in which its commands write files. It is not part of the application.
 const Output = recipe.Output
 
-// copyApplication copies the folder base of a source. From a Maven project around it, it adds the file of the project.
-// Unchanged files are shared with the former copy, so that a save writes only one file.
-func copyApplication(ctx context.Context, source, base, to, former string) error {
-	if err := copyOnly(ctx, filepath.Join(source, filepath.FromSlash(base)), to, former, everything); err != nil || base == "" {
+// copyApplication copies the model in a folder, and its sources. From a Maven project around it, it adds the file of
+// the project. Unchanged files are shared with the former copy, so that a save writes only one file.
+func copyApplication(ctx context.Context, source string, loaded *load.Result, to, former string) error {
+	err := copyOnly(ctx, filepath.Join(source, filepath.FromSlash(loaded.Base)), to, former, loaded.Stored())
+	if err == nil {
+		err = sources.Store(ctx, source, loaded, to, former)
+	}
+	if err != nil || loaded.Base == "" {
 		return err
 	}
 	text, _, err := textfile.ReadFile(filepath.Join(source, projectFile))
@@ -44,10 +49,12 @@ func copyApplication(ctx context.Context, source, base, to, former string) error
 // Copy copies an application without its Output, the files of version control, editors and systems, and those that
 // .rbcignore excludes (PL-11). It refuses symbolic links, because they may point outside.
 func Copy(ctx context.Context, from, to string) error {
-	return copyOnly(ctx, from, to, "", everything)
+	loaded := load.Dir(os.DirFS(from), load.Options{}, nil)
+	if len(loaded.GitSources()) > 0 {
+		return copyApplication(ctx, from, loaded, to, "")
+	}
+	return copyOnly(ctx, from, to, "", func(string, bool) bool { return true })
 }
-
-func everything(string) bool { return true }
 
 // CopyModel is Copy for the folders of the model, the source folders of recipes, and some more files and folders.
 // Everything else stays, such as a file .env, and so do hidden files unless they belong to a recipe.
@@ -55,8 +62,9 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 	fsys := os.DirFS(from)
 	folders, loaded := load.Folders(fsys), load.Dir(fsys, load.Options{}, nil)
 	more = append(slices.Clone(more), path.Join(loaded.Base, packages.LockFile))
-	return copyOnly(ctx, from, to, "", func(name string) bool {
-		for _, dir := range loaded.Sources() {
+	plain, stored := loaded.PlainSources(), loaded.Stored()
+	err := copyOnly(ctx, from, to, "", func(name string, folder bool) bool {
+		for _, dir := range plain {
 			if inSource(path.Join(loaded.Base, dir), name) {
 				return true
 			}
@@ -65,9 +73,15 @@ func CopyModel(ctx context.Context, from, to string, more ...string) error {
 			above, below := strings.HasPrefix(other, name+"/"), strings.HasPrefix(name, other+"/")
 			return name == other || above || below && !hidden(other, name)
 		}
+		inner, inModel := strings.CutPrefix(name, loaded.Base+"/")
+		ofProject := (inModel || loaded.Base == "") && !stored(inner, folder)
 		return name == recipe.IgnoreFile || name == projectFile ||
-			slices.ContainsFunc(folders, within) || slices.ContainsFunc(more, within)
+			!ofProject && slices.ContainsFunc(folders, within) || slices.ContainsFunc(more, within)
 	})
+	if err != nil {
+		return err
+	}
+	return sources.Store(ctx, from, loaded, filepath.Join(to, loaded.Base), "")
 }
 
 // inSource reports whether a name is a source folder, in it or above it.
@@ -85,7 +99,7 @@ func hidden(folder, name string) bool {
 }
 
 // copyOnly copies the names that are wanted. Nothing below a folder that is not wanted is read.
-func copyOnly(ctx context.Context, from, to, former string, wanted func(name string) bool) error {
+func copyOnly(ctx context.Context, from, to, former string, wanted func(name string, folder bool) bool) error {
 	source := os.DirFS(from)
 	rules, err := recipe.ReadIgnore(source)
 	if err != nil {
@@ -101,10 +115,10 @@ func copyOnly(ctx context.Context, from, to, former string, wanted func(name str
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
-		switch {
-		case !wanted(name) && d.IsDir():
+		switch skipped := !wanted(name, d.IsDir()); {
+		case skipped && d.IsDir():
 			return fs.SkipDir
-		case !wanted(name):
+		case skipped:
 			return nil
 		}
 		if entries++; entries > MaxEntries {

@@ -1,16 +1,20 @@
 package template
 
 import (
+	"context"
+	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/sorting"
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/message"
 )
 
 // folders reads each folder once, because the recipes of several components share it.
@@ -18,6 +22,7 @@ type folders struct {
 	fsys  fs.FS
 	rules recipe.Ignore
 	known map[string][]source
+	parts map[string][]source // see partsOf
 }
 
 // files returns the files below a folder, in a slice that the caller owns.
@@ -47,7 +52,12 @@ func (f folders) overlay(o *load.Overlay) ([]source, error) {
 
 // aboveLayers returns the files of an overlay that no layer can replace: source, settings and installer.
 func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
-	if o.Source != "" {
+	if o.Git {
+		parts, read := f.parts[o.Source]
+		if list = slices.Clone(parts); !read {
+			return nil, fmt.Errorf("its source %s needs a folder on the disk", o.Source)
+		}
+	} else if o.Source != "" {
 		if list, err = f.files(o.Source); err != nil {
 			return nil, err
 		}
@@ -70,4 +80,21 @@ func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 	installer, err := digest(f.fsys, o.Installer, model.InstallerFile(path.Base(o.Installer)))
 	installer.Mode = "0755"
 	return append(list, installer), err
+}
+
+// partsOf returns the parts of the sources that git sees, by folder, for the application in a folder.
+func partsOf(dir string, loaded *load.Result) (map[string][]source, error) {
+	all := map[string][]source{}
+	for _, name := range loaded.GitSources() {
+		parts, err := sources.Read(context.Background(), dir, loaded, name) // its limits bound the time
+		if err != nil {
+			return nil, err
+		}
+		all[name] = make([]source, len(parts))
+		for i, p := range parts {
+			file := message.File{Name: load.SourceFiles + "/" + p.Name, SHA256: p.SHA256, Size: p.Size, Mode: p.Mode}
+			all[name][i] = source{File: file, at: p.StoredAt(), write: p.Write, git: true}
+		}
+	}
+	return all, nil
 }

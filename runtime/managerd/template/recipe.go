@@ -1,7 +1,6 @@
 package template
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -26,30 +25,36 @@ import (
 type Recipe struct {
 	Component string
 	Files     []message.File
-	Sources   []string // path of each of Files in the application; "" for one that was made from others
+	Sources   []string // path of each of Files in the application; "" for one that is made from others
 
-	made map[string][]byte // content of those, by name
+	made map[string]func(io.Writer) error // writes the content of those, by name
 }
 
 // Open returns the content of Files[i].
 func (r *Recipe) Open(fsys fs.FS, i int) (io.ReadCloser, error) {
-	if r.Sources[i] == "" {
-		return io.NopCloser(bytes.NewReader(r.made[r.Files[i].Name])), nil
+	if r.Sources[i] != "" {
+		return fsys.Open(r.Sources[i])
 	}
-	return fsys.Open(r.Sources[i])
+	in, out := io.Pipe()
+	go func() { out.CloseWithError(r.made[r.Files[i].Name](out)) }() // it ends when in is closed
+	return in, nil
 }
 
 // source is a file with its path in the application.
 type source struct {
 	message.File
-	at      string
-	content []byte // if it has no path
+	at    string
+	write func(io.Writer) error // if it has no path
+	git   bool                  // it is a part of a source that git sees
 }
 
 func madeFile(name string, content []byte) source {
 	sum := sha256.Sum256(content)
 	file := message.File{Name: name, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content)), Mode: "0644"}
-	return source{File: file, content: content}
+	return source{File: file, write: func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	}}
 }
 
 // folderOf returns the recipe folder of a component. If it has none, the folder of the component that it extends is
@@ -67,12 +72,17 @@ func folderOf(fsys fs.FS, g *model.Graph, c *model.Component) string {
 // Recipes returns the recipe files of all components, sorted by component. Machines only have probe files. The error
 // names a file that cannot be sent: a link, an invalid name, or too much data.
 func Recipes(fsys fs.FS, loaded *load.Result) ([]Recipe, error) {
+	return recipesWith(fsys, loaded, nil)
+}
+
+// recipesWith is Recipes with the parts of the sources that git sees, by folder.
+func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]Recipe, error) {
 	rules, err := recipe.ReadIgnore(fsys)
 	if err != nil {
 		return nil, err
 	}
 	var list []Recipe
-	g, folders := loaded.App.Graph, folders{fsys, rules, map[string][]source{}}
+	g, folders := loaded.App.Graph, folders{fsys, rules, map[string][]source{}, parts}
 	for _, c := range g.Components() {
 		var files []source
 		if o := loaded.Overlays[c.Name]; o != nil {
@@ -100,11 +110,11 @@ func Recipes(fsys fs.FS, loaded *load.Result) ([]Recipe, error) {
 }
 
 func recipeOf(component string, files []source) Recipe {
-	r := Recipe{Component: component, made: map[string][]byte{}}
+	r := Recipe{Component: component, made: map[string]func(io.Writer) error{}}
 	for _, f := range files {
 		r.Files, r.Sources = append(r.Files, f.File), append(r.Sources, f.at)
 		if f.at == "" {
-			r.made[f.Name] = f.content
+			r.made[f.Name] = f.write
 		}
 	}
 	return r
@@ -198,7 +208,9 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 func withinLimits(files []source) error {
 	var size int64
 	for i, f := range files {
-		size += f.Size
+		if !f.git { // it has limits of its own
+			size += f.Size
+		}
 		if i > 0 && files[i-1].Name == f.Name {
 			return fmt.Errorf("both the recipe and the probes have a file %s; rename the one of the recipe", f.Name)
 		}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sorting"
+	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -42,6 +43,8 @@ type Template struct {
 	Dir     string // the folder of the stored copy
 	App     *model.Application
 	Recipes []Recipe // sorted by component
+	// GitSources are the source folders that git sees, relative to the model.
+	GitSources []string
 	// Targets are the target definitions in the folders of its machines. They stay in the copy, so that they are
 	// found again after a crash.
 	Targets []Target
@@ -159,8 +162,13 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 	if t.Targets, err = Targets(fsys, t.App.Graph); err != nil {
 		return nil, fmt.Errorf("load %s: %w", dir, err)
 	}
-	if fsys, err = load.Model(fsys); err == nil {
-		t.Recipes, err = Recipes(fsys, result)
+	t.GitSources = result.GitSources()
+	parts, err := partsOf(dir, result)
+	if err == nil {
+		fsys, err = load.Model(fsys)
+	}
+	if err == nil {
+		t.Recipes, err = recipesWith(fsys, result, parts)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("load %s: %w", dir, err)
@@ -232,7 +240,7 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 		return nil, fmt.Errorf("load %s: %w", source, err)
 	}
 	defer os.RemoveAll(copied)
-	if err := copyApplication(ctx, source, result.Base, copied, filepath.Join(s.dir, id.String())); err != nil {
+	if err := copyApplication(ctx, source, result, copied, filepath.Join(s.dir, id.String())); err != nil {
 		return nil, fmt.Errorf("load %s: %w", source, err)
 	}
 	t, err := Read(copied) // the original may have changed since the check
@@ -305,6 +313,9 @@ func (s *Store) LoadArchive(ctx context.Context, file string, o Loading) (*Templ
 	defer os.RemoveAll(dir)
 	if err := Unpack(&archive.Reader, dir); err != nil {
 		return nil, fmt.Errorf("unpack %s: %w", file, err)
+	}
+	if err := sources.Confined(topOf(dir)); err != nil {
+		return nil, fmt.Errorf("load %s: %w", file, err)
 	}
 	return s.Load(ctx, topOf(dir), o)
 }

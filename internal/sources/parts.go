@@ -1,0 +1,233 @@
+package sources
+
+import (
+	"archive/tar"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/parallel"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Part is a file, a link or a pack. See message.File for its fields.
+type Part struct {
+	Name   string `json:"name"` // in the source; of a pack, that of its first file
+	Mode   string `json:"mode"`
+	Size   int64  `json:"size"`
+	SHA256 string `json:"sha256"`
+
+	dir   string          // the source folder, or the one of stored parts
+	files []gitfiles.File // nil for a stored part
+}
+
+// How files are put into packs. A change of these numbers changes the version of all large sources.
+const (
+	mostSingle = 2000    // files of a source without packs
+	packSize   = 1 << 20 // the mean weight of a pack; a larger file is a part of its own
+	fileWeight = 8 << 10 // what a file weighs besides its bytes
+)
+
+// errChanged means that the files differ from their list, or from their digests.
+var errChanged = errors.New("it changed while it was read; try again")
+
+// again repeats a reading during which the user has saved a file.
+func again(read func() error) (err error) {
+	for range 3 {
+		if err = read(); !errors.Is(err, errChanged) {
+			break
+		}
+	}
+	return err
+}
+
+// Read returns the parts of a source of the application in a folder, sorted by name. It does not read the files of a
+// large source that have not changed since the last call.
+func Read(ctx context.Context, app string, loaded *load.Result, name string) (parts []Part, err error) {
+	s := open(app, loaded, name)
+	if isStored(s.model) {
+		return readStored(s.model, name)
+	}
+	if info, err := os.Stat(s.dir); err != nil || !info.IsDir() {
+		return nil, fmt.Errorf("there is no source folder %s", s.dir)
+	}
+	err = again(func() error {
+		begun := time.Now()
+		files, refused := s.list(ctx)
+		if err := refusal(refused); err != nil {
+			return err
+		}
+		parts = s.divide(files)
+		return s.digest(ctx, parts, begun)
+	})
+	return parts, err
+}
+
+// divide returns the parts of sorted files. Where a pack ends depends only on the name and size of its last file, so a
+// new or changed file changes one pack, seldom two.
+func (s source) divide(files []gitfiles.File) (parts []Part) {
+	classOf := s.classes()
+	open := map[string]int{} // the index of the pack that takes the next file, by class
+	for i, f := range files {
+		one := files[i : i+1 : i+1]
+		if len(files) <= mostSingle || f.Info.Size() >= packSize {
+			parts = append(parts, Part{Name: f.Name, Mode: modeOf(f.Info), dir: s.dir, files: one})
+			continue
+		}
+		class := classOf(f.Name)
+		if at, is := open[class]; is {
+			parts[at].files = append(parts[at].files, f)
+		} else {
+			open[class] = len(parts)
+			parts = append(parts, Part{Name: f.Name, Mode: message.ModePack, dir: s.dir, files: one})
+		}
+		if sum := sha256.Sum256([]byte(f.Name)); int64(binary.BigEndian.Uint32(sum[:])%packSize) < f.Info.Size()+fileWeight {
+			delete(open, class)
+		}
+	}
+	return parts
+}
+
+// classes returns a function whose result is the same for files that may share a pack. The patterns of the key sync
+// then say the same about the name of a pack as about all its files.
+func (s source) classes() func(name string) string {
+	var patterns []string
+	for component, o := range s.loaded.Overlays { // sorted below
+		if sync := s.loaded.App.Graph.Policy(component).Sync; o.Git && o.Source == s.name && sync != "" {
+			patterns = append(patterns, sync)
+		}
+	}
+	slices.Sort(patterns)
+	patterns = slices.Compact(patterns)
+	return func(name string) (class string) {
+		for _, sync := range patterns {
+			class += strconv.FormatBool(model.Policy{Sync: sync}.Synced(load.SourceFiles + "/" + name))
+		}
+		return class
+	}
+}
+
+// permissions leaves out that others may write, because that comes from the umask of the user.
+func permissions(info fs.FileInfo) fs.FileMode { return info.Mode().Perm()&^0o022 | 0o400 }
+
+func modeOf(info fs.FileInfo) string {
+	if info.Mode()&fs.ModeSymlink != 0 {
+		return message.ModeLink
+	}
+	return message.ModeOf(permissions(info))
+}
+
+// digest sets the sizes and digests of parts whose files were listed after a time.
+func (s source) digest(ctx context.Context, parts []Part, listed time.Time) error {
+	known := s.openCache(parts, listed)
+	var unknown []*Part
+	for i := range parts {
+		if !known.complete(&parts[i]) {
+			unknown = append(unknown, &parts[i])
+		}
+	}
+	for p, err := range parallel.Map(unknown, func(p *Part) (err error) {
+		p.SHA256, p.Size, err = p.copyTo(io.Discard)
+		return err
+	}) {
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return err
+		}
+		known.add(*p)
+	}
+	known.save()
+	return nil
+}
+
+// counter counts the bytes that are written to it.
+type counter struct{ n int64 }
+
+func (c *counter) Write(data []byte) (int, error) {
+	c.n += int64(len(data))
+	return len(data), nil
+}
+
+// copyTo writes the content of a part, and returns its digest and size.
+func (p Part) copyTo(w io.Writer) (digest string, size int64, err error) {
+	sum, count := sha256.New(), &counter{}
+	err = p.Write(io.MultiWriter(w, sum, count))
+	return hex.EncodeToString(sum.Sum(nil)), count.n, err
+}
+
+// Write writes the content of a part.
+func (p Part) Write(w io.Writer) error {
+	buffer := make([]byte, 32<<10)
+	switch {
+	case p.files == nil:
+		return copyFile(w, filepath.Join(p.dir, p.SHA256), p.Size, buffer)
+	case p.Mode == message.ModeLink:
+		target, err := p.target(p.files[0])
+		if err == nil {
+			_, err = io.WriteString(w, target)
+		}
+		return err
+	case p.Mode != message.ModePack:
+		return copyFile(w, filepath.Join(p.dir, p.Name), p.files[0].Info.Size(), buffer)
+	}
+	pack := tar.NewWriter(w)
+	for _, f := range p.files {
+		if err := p.addTo(pack, f, buffer); err != nil {
+			return err
+		}
+	}
+	return pack.Close()
+}
+
+// addTo adds a file to a pack. Times and owners are left out, so that equal files give an equal pack everywhere.
+func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error) {
+	header := tar.Header{Name: load.SourceFiles + "/" + f.Name, Format: tar.FormatPAX}
+	if f.Info.Mode()&fs.ModeSymlink != 0 {
+		header.Typeflag = tar.TypeSymlink
+		if header.Linkname, err = p.target(f); err != nil {
+			return err
+		}
+		return pack.WriteHeader(&header)
+	}
+	header.Size, header.Mode = f.Info.Size(), int64(permissions(f.Info))
+	if err := pack.WriteHeader(&header); err != nil {
+		return err
+	}
+	return copyFile(pack, filepath.Join(p.dir, f.Name), header.Size, buffer)
+}
+
+func (p Part) target(link gitfiles.File) (string, error) {
+	target, err := os.Readlink(filepath.Join(p.dir, link.Name))
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("read %s: %w", link.Name, errChanged)
+	}
+	return filepath.ToSlash(target), err
+}
+
+// copyFile writes a file that is expected to have a size.
+func copyFile(w io.Writer, name string, size int64, buffer []byte) error {
+	f, err := os.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("read %s: %w", name, errChanged)
+	} else if err != nil {
+		return err
+	}
+	defer f.Close()
+	n, err := io.CopyBuffer(w, io.LimitReader(f, size), buffer)
+	if more, _ := f.Read(buffer[:1]); err == nil && (n < size || more > 0) {
+		return fmt.Errorf("read %s: %w", name, errChanged)
+	}
+	return err
+}

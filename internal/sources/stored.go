@@ -1,0 +1,149 @@
+package sources
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/parallel"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// The folder load.StoredSources has an index, and the content of each part under its digest.
+const (
+	indexFile   = "index.json"
+	indexFormat = 1
+)
+
+// MaxStored is the size of the parts of the largest source: a pack has up to 2 KiB for each file besides its content.
+const MaxStored = gitfiles.MaxBytes + gitfiles.MaxFiles<<11
+
+type index struct {
+	Format  int               `json:"format"`
+	Sources map[string][]Part `json:"sources"` // by the folder that recipes name
+}
+
+var isDigest = message.IsSHA256
+
+// isStored reports whether the folder of a model is a copy that has the parts of its sources.
+func isStored(model string) bool {
+	info, err := os.Lstat(filepath.Join(model, load.StoredSources))
+	return err == nil && info.IsDir()
+}
+
+// Stored returns the parts in the folder of a model, by source; nil if it is no copy.
+func Stored(model string) (map[string][]Part, error) {
+	if !isStored(model) {
+		return nil, nil
+	}
+	dir := filepath.Join(model, load.StoredSources)
+	file := filepath.Join(dir, indexFile)
+	var all index
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &all)
+	}
+	if err == nil && all.Format > indexFormat {
+		err = errors.New("it was written by a newer version of roboconf; use that version")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", file, err)
+	}
+	for _, parts := range all.Sources { // any order: one error is enough
+		for i, p := range parts {
+			if !isDigest(p.SHA256) || !recipe.ValidName(load.SourceFiles+"/"+p.Name) || !message.IsMode(p.Mode) || p.Size < 0 {
+				return nil, fmt.Errorf("read %s: the entry %q is damaged", file, p.Name)
+			}
+			parts[i].dir = dir
+		}
+	}
+	return all.Sources, nil
+}
+
+// StoredAt returns the path of the content of a part in the folder of its model; "" if the part is not stored.
+func (p Part) StoredAt() string {
+	if p.files != nil {
+		return ""
+	}
+	return load.StoredSources + "/" + p.SHA256
+}
+
+func readStored(model, name string) ([]Part, error) {
+	all, err := Stored(model)
+	parts, known := all[name]
+	if err == nil && !known {
+		err = fmt.Errorf("%s has no source %s; remove that folder to use the source itself",
+			filepath.Join(model, load.StoredSources), name)
+	}
+	return parts, err
+}
+
+// Store writes the sources that git sees from the application in a folder to a copy of its model. It shares contents
+// with a former copy, which may be missing or "".
+func Store(ctx context.Context, app string, loaded *load.Result, to, former string) error {
+	names := loaded.GitSources()
+	if len(names) == 0 {
+		return nil
+	}
+	dir, all := filepath.Join(to, load.StoredSources), index{indexFormat, map[string][]Part{}}
+	err := again(func() (err error) {
+		if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
+			return err
+		}
+		var contents []Part
+		for _, name := range names {
+			if all.Sources[name], err = Read(ctx, app, loaded, name); err != nil {
+				return err
+			}
+			contents = append(contents, all.Sources[name]...)
+		}
+		return storeContents(ctx, contents, dir, former)
+	})
+	if err != nil {
+		return err
+	}
+	text, _ := json.Marshal(all) // it has only texts and numbers
+	return atomicfile.Write(filepath.Join(dir, indexFile), text, 0o600)
+}
+
+func storeContents(ctx context.Context, parts []Part, dir, former string) error {
+	done := map[string]bool{}
+	parts = slices.DeleteFunc(parts, func(p Part) bool {
+		there := done[p.SHA256] ||
+			former != "" && os.Link(filepath.Join(former, load.StoredSources, p.SHA256), filepath.Join(dir, p.SHA256)) == nil
+		done[p.SHA256] = true
+		return there
+	})
+	for _, err := range parallel.Map(parts, func(p Part) error { return p.store(dir) }) {
+		if err = errors.Join(err, ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p Part) store(dir string) (err error) {
+	f, err := os.OpenFile(filepath.Join(dir, p.SHA256), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	buffered := bufio.NewWriterSize(f, 256<<10)
+	digest, _, err := p.copyTo(buffered)
+	if err == nil && digest != p.SHA256 {
+		err = fmt.Errorf("read %s: %w", p.Name, errChanged)
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(buffered.Flush(), f.Sync()) // the journal of the manager refers to it after a power failure
+}

@@ -1,0 +1,124 @@
+package check
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/model/source"
+)
+
+// Disk tells what the file system of an application cannot tell about its source folders.
+type Disk interface {
+	// StatFS is the folder of the application, but names may begin with "..".
+	fs.StatFS
+	// Problems returns the findings about the files of a source, without a place. git is load.Overlay.Git.
+	Problems(r *load.Result, dir string, git bool) []diag.Problem
+}
+
+// filesOf returns the file system that has a source folder; nil if it is out of reach.
+func (s *subject) filesOf(dir string) fs.FS {
+	if fs.ValidPath(path.Join(s.result.Base, dir)) {
+		return s.fsys
+	}
+	return s.options.Disk
+}
+
+// sourceFolders checks the source folders of recipes. The findings are on the line that names the folder.
+func sourceFolders(s *subject) (found []diag.Problem) {
+	if s.fsys == nil || len(s.result.Overlays) == 0 {
+		return nil
+	}
+	type key struct {
+		dir string
+		git bool
+	}
+	done := map[key]bool{}
+	for _, c := range s.graph.Components() {
+		if o := s.result.Overlays[c.Name]; o != nil && o.Source != "" && !done[key{o.Source, o.Git}] {
+			done[key{o.Source, o.Git}] = true
+			found = append(found, s.onSourceLine(o, s.sourceProblems(o))...)
+		}
+	}
+	return found
+}
+
+func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
+	files := s.filesOf(o.Source)
+	if _, err := fs.Stat(s.fsys, path.Join(s.result.Base, load.StoredSources)); files == nil || o.Git && err == nil {
+		return nil
+	}
+	if info, err := fs.Stat(files, path.Join(s.result.Base, o.Source)); err != nil || !info.IsDir() {
+		return []diag.Problem{{Code: diag.XSourceFolder, Details: []diag.Detail{detail(diag.KindDirectory, o.Source)}}}
+	}
+	if o.Source == "." && !o.Git {
+		found = s.droppedFiles()
+	}
+	if s.options.Disk != nil {
+		found = append(found, s.options.Disk.Problems(s.result, o.Source, o.Git)...)
+	}
+	return found
+}
+
+// droppedFiles reports the files of a project that the source "." leaves out, because they are in a folder of the model.
+func (s *subject) droppedFiles() []diag.Problem {
+	fsys, _ := load.Model(s.fsys)       // the loader has read it
+	rules, _ := recipe.ReadIgnore(fsys) // deployable reports it
+	skipped := func(name string) bool {
+		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
+			if rules.Skips(dir, true) {
+				return true
+			}
+		}
+		return rules.Skips(name, false)
+	}
+	var names []string
+	for _, name := range s.result.All {
+		name = strings.TrimPrefix(name, s.result.Base+"/")
+		top, _, _ := strings.Cut(name, "/")
+		written := top == recipe.Output && s.result.WritesOutput()
+		if load.OutsideSource(top) && !written && !s.result.Owns(name) && !skipped(name) {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []diag.Problem{{Code: diag.XSourceDropped, Details: []diag.Detail{
+		detail(diag.KindFile, slices.Min(names)), detail(diag.KindValue, strconv.Itoa(len(names))),
+	}}}
+}
+
+// onSourceLine puts findings on the line that names a source, and adds the fix for those that git would solve.
+func (s *subject) onSourceLine(o *load.Overlay, found []diag.Problem) []diag.Problem {
+	if len(found) == 0 {
+		return nil
+	}
+	for _, name := range o.Settings {
+		f := openRecipes(s).memo.file(s.fsys, path.Join(s.result.Base, name))
+		e, there := f.keys().Find(load.KeySource)
+		if !there {
+			continue
+		}
+		line, end := load.KeySourceFiles+" = "+load.GitFiles, e.ValueSpan.End
+		lineEnd := "\n"
+		if strings.Contains(f.text, "\r\n") {
+			lineEnd = "\r\n"
+		}
+		add := source.Edit{Place: f.place(source.Span{Start: end, End: end}), With: lineEnd + line}
+		for i := range found {
+			p := &found[i]
+			p.Place, p.Range = f.place(e.ValueSpan), f.rangeOf(e.ValueSpan)
+			if !o.Git && p.Code != diag.XSourceFolder && p.Code != diag.XRecipeFileName && s.result.Editable(f.name) == nil {
+				p.Fixes = []diag.Fix{{Title: diag.Say("Send the files that git sees"), Edits: []source.Edit{add}}}
+			}
+		}
+		return found
+	}
+	return nil
+}
