@@ -40,6 +40,7 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 		detect.AsAppUser(),
 		detect.Path(dirs...),
 		detect.Env(slices.Concat(p.manager.variables(), p.framework.variables)...),
+		detect.If(installs && p.Has("turbo.json"), detect.Env("TURBO_TELEMETRY_DISABLED", "1")),
 		detect.If(len(global) > 0, detect.Run(
 			detect.Line("npm install --global --prefix ~/.local"+strings.Repeat(" %s", len(global)), global...),
 			"rm -rf ~/.npm")),
