@@ -158,18 +158,36 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 		if f.Executable {
 			mode = 0o700
 		}
-		content, err := os.ReadFile(contents[f.SHA256])
-		if left -= int64(len(content)); left < 0 {
-			return api.ErrBadRequest.Errorf("they have more than %d MiB", template.MaxPushed>>20)
-		}
-		if err == nil && fmt.Sprintf("%x", sha256.Sum256(content)) != f.SHA256 {
-			err = fmt.Errorf("%s changed meanwhile; try again", f.Path)
-		}
-		if err = cmp.Or(err, os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, content, mode)); err != nil {
+		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 			return err
+		}
+		digest, size, err := copyContent(name, mode, contents[f.SHA256], left)
+		switch left -= size; {
+		case left < 0:
+			return api.ErrBadRequest.Errorf("they have more than %d MiB", template.MaxPushed>>20)
+		case err != nil:
+			return err
+		case digest != f.SHA256:
+			return fmt.Errorf("%s changed meanwhile; try again", f.Path)
 		}
 	}
 	return nil
+}
+
+// copyContent copies a file, or one byte more than limit of it, and returns the digest and size of the copy.
+func copyContent(name string, mode fs.FileMode, original string, limit int64) (digest string, size int64, err error) {
+	in, err := os.Open(original)
+	if err != nil {
+		return "", 0, err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	if err != nil {
+		return "", 0, err
+	}
+	sum := sha256.New()
+	size, err = io.Copy(io.MultiWriter(out, sum), io.LimitReader(in, limit+1))
+	return fmt.Sprintf("%x", sum.Sum(nil)), size, errors.Join(err, out.Close())
 }
 
 // sweep removes what was not used for uploadLife.
@@ -193,21 +211,33 @@ func (u uploads) receive(body io.Reader) error {
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		var content []byte
 		if err == nil && header.Size > left {
 			err = fmt.Errorf("they have more than %d MiB", template.MaxPushed>>20)
-		} else if err == nil {
-			content, err = io.ReadAll(archive)
 		}
-		if err != nil {
+		if err == nil {
+			err = u.keep(archive)
+		}
+		if _, ofDisk := errors.AsType[*fs.PathError](err); ofDisk {
+			return err
+		} else if err != nil {
 			return api.ErrBadRequest.Errorf("take the contents of files: %w", err)
 		}
 		left -= header.Size
-		name := filepath.Join(u.dir, fmt.Sprintf("%x", sha256.Sum256(content)))
-		if err := atomicfile.Write(name, content, 0o600); err != nil {
-			return err
-		}
 	}
+}
+
+// keep stores one content under its digest.
+func (u uploads) keep(content io.Reader) error {
+	file, err := atomicfile.Create(u.dir, 0o600)
+	if err != nil {
+		return err
+	}
+	defer file.Discard()
+	sum := sha256.New()
+	if _, err := io.Copy(io.MultiWriter(file, sum), content); err != nil {
+		return err
+	}
+	return file.Commit(filepath.Join(u.dir, fmt.Sprintf("%x", sum.Sum(nil))))
 }
 
 // promote replaces a copy of the application with the files in a folder. What its commands wrote stays.

@@ -41,16 +41,25 @@ func writeContents(w io.Writer, fsys fs.FS, list api.FileList, digests []string)
 	}
 	archive := tar.NewWriter(w)
 	for _, digest := range digests {
-		content, err := fs.ReadFile(fsys, paths[digest])
-		if err == nil {
-			err = archive.WriteHeader(&tar.Header{Name: digest, Size: int64(len(content))})
-		}
-		if err == nil {
-			_, err = archive.Write(content)
-		}
-		if err != nil {
+		if err := writeContent(archive, fsys, paths[digest], digest); err != nil {
 			return err
 		}
 	}
 	return archive.Close()
+}
+
+func writeContent(archive *tar.Writer, fsys fs.FS, name, digest string) error {
+	f, err := fsys.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err == nil {
+		err = archive.WriteHeader(&tar.Header{Name: digest, Size: info.Size()})
+	}
+	if err == nil {
+		_, err = io.CopyN(archive, f, info.Size())
+	}
+	return err
 }
