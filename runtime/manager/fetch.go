@@ -28,7 +28,11 @@ func (m *Manager) changeRecipes(a *app, o *openStep, op SetRecipes) []error {
 // fetchAhead asks agents for the new contents that their instances get with an upgrade, so that no instance is stopped
 // while they travel. former are the recipes before the change. It returns a check for each request.
 func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks []check) {
-	changed, leaving := map[string]bool{}, a.leavingPaths()
+	type change struct {
+		component string
+		behind    bool // the instance has not even got the former files
+	}
+	worth, leaving, versions := map[change]bool{}, a.leavingPaths(), &Versions{graph: a.graph, recipes: former}
 	for k := range int32(len(a.hosts)) {
 		if h := &a.hosts[k]; h.node < 0 || h.protocol < message.SourcesProtocol || !a.reachable(k) || !m.ready(a, k) {
 			continue
@@ -39,13 +43,14 @@ func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks [
 			if n.state == lifecycle.NotDeployed || !a.keepsVersion(i) || leaving[n.path] {
 				continue
 			}
-			component := n.decl.Component
-			if _, known := changed[component]; !known {
-				before := inherited(a.graph, former, a.graph.Component(component))
-				changed[component] = worthFetching(a.files(component), before)
+			c := change{n.decl.Component, n.version.Files != versions.Of(n.path, a.find).Files}
+			if _, known := worth[c]; !known && c.behind {
+				worth[c] = worthFetching(a.files(c.component), nil)
+			} else if !known {
+				worth[c] = worthFetching(a.files(c.component), inherited(a.graph, former, a.graph.Component(c.component)))
 			}
-			if changed[component] {
-				paths[component] = n.path
+			if worth[c] {
+				paths[c.component] = n.path
 			}
 		}
 		for _, component := range slices.Sorted(maps.Keys(paths)) {
