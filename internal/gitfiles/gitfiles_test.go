@@ -188,3 +188,19 @@ func FuzzPattern(f *testing.F) {
 		}
 	})
 }
+
+func TestIgnoreFileOfAnotherFolder(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, ".rbcignore=*.md\n/src/a\n/b\n**/c/d\n!src/dist/", "src/.gitignore=dist", "src/a", "src/b", "src/c/d",
+		"src/x.md", "src/dist/e", "src/.a.swp")
+	for also, want := range map[string]string{dir: ".gitignore b dist/e", dir + "/other": ".gitignore a b c/d x.md"} {
+		files, err := Query{Dir: dir + "/src", Also: also}.Files(t.Context())
+		var names []string
+		for _, f := range files {
+			names = append(names, f.Name)
+		}
+		if got := strings.Join(names, " "); err != nil || got != want {
+			t.Errorf("with %s: %s, %v", also, got, err)
+		}
+	}
+}

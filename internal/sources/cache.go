@@ -19,10 +19,11 @@ const (
 	cacheLife   = 30 * 24 * time.Hour
 	// leastCached is the weight below which a source is read faster than its cache is written.
 	leastCached = 8 << 20
-	// timePrecision is how old a file must be, so that a later change gives it another time. Some file systems store
-	// times with a precision of two seconds. See Documentation/technical/racy-git.txt of git.
-	timePrecision = 2 * time.Second
 )
+
+// timePrecision is how old a file must be, so that a later change gives it another time. Some file systems store
+// times with a precision of two seconds. See Documentation/technical/racy-git.txt of git.
+var timePrecision = 2 * time.Second
 
 // content is what a cache knows of a part.
 type content struct {

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -54,6 +55,7 @@ func TestPlanWithOldAgents(t *testing.T) {
 	const started, run, script = lifecycle.DeployedStarted, "run = sleep 9\n", "#!/bin/sh\ntrue\n"
 	old := manager.Status{State: started, Address: "10.0.0.1"}
 	second := manager.Status{State: started, Protocol: 2}
+	fourth := manager.Status{State: lifecycle.DeployedStarted, Protocol: 4}
 	restart, add := []plan.Step{{Kind: plan.Restart, Path: "/vm/app"}}, []plan.Step{{Kind: plan.Add, Path: "/vm/app"}}
 	for name, tt := range map[string]struct {
 		settings, start   string
@@ -76,6 +78,8 @@ func TestPlanWithOldAgents(t *testing.T) {
 		"packaged": {"", "", second, restart, "", ""},
 		"weights":  {"", script, second, []plan.Step{{Kind: plan.Weigh}}, "the weights of a rollout", "refused: "},
 		"gates":    {"", script, second, []plan.Step{{Kind: plan.Watch}}, "the gates of a rollout", "refused: "},
+		"linked":   {"source = linked\nsource.files = git\n", script, fourth, restart, "a source with links", "refused: "},
+		"public":   {"source = public\nsource.files = git\n", script, fourth, restart, "", ""},
 		"current":  {"", "", manager.Status{State: started, Protocol: message.Protocol}, add, "", ""},
 	} {
 		dir, installer := t.TempDir(), "script"
@@ -88,6 +92,8 @@ func TestPlanWithOldAgents(t *testing.T) {
 			"graph/main.graph": {Data: []byte("VM {\ninstaller: target;\nchildren: App;\n}\n" +
 				"App {\ninstaller: " + installer + ";\nexports: weight = 1;\n}\n")},
 			"probes/App.measures":         {Data: []byte("[EVENT file errors]\n/tmp/errors\n")},
+			"public/a":                    {Data: []byte("a")},
+			"linked/a":                    {Data: []byte("b"), Mode: fs.ModeSymlink},
 			"installers/make":             {Data: []byte(script)},
 			"graph/App/recipe.properties": {Data: []byte(tt.settings)},
 			"graph/App/scripts/start.sh":  {Data: []byte(tt.start)},
