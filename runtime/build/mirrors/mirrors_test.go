@@ -153,9 +153,12 @@ func TestCertificatesTravelOnceAndWithoutKeys(t *testing.T) {
 func FuzzSettings(f *testing.F) {
 	f.Add("[global]\nindex-url = https://a:b@c/\n d\nregistry='https://a@b/'\nca[]=\"\nmachine c login a password b macdef x\nGOPROXY=a.b|")
 	f.Fuzz(func(t *testing.T, text string) {
-		s, err := read(t, texts{".npmrc": text, ".netrc": text, "etc/pip.conf": text, ".config/go/env": text})
-		if err != nil || s.script("/in") == "" {
-			t.Errorf("%q: %v", text, err)
+		parsePipConf(text, "global")
+		parseNetrc(text)
+		s, values := &Settings{vars: texts{}}, parseNpmrc(text)
+		s.deriveFromNpm(values)
+		if kept := s.mirrors(text); len(kept) > 0 && !strings.Contains(text, "//") {
+			t.Errorf("%q is no address of a server", text)
 		}
 	})
 }
