@@ -23,6 +23,11 @@ func (p *Project) Commands() (lines []string) {
 	return lines
 }
 
+// HasProcess reports whether the user named a process that keeps running, so that Description.Start is not used.
+func (p *Project) HasProcess() bool {
+	return p.Start != "" || p.Processes[WebProcess] != "" || p.hasWorkers()
+}
+
 // Code is Text for a file that the build may not need. It returns "" for one that is large or no text.
 func (p *Project) Code(name string) string {
 	if info, err := fs.Stat(p.fsys, name); err != nil || info.Size() > largestSearched {

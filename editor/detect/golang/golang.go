@@ -40,19 +40,26 @@ func Describe(p *detect.Project) *detect.Description {
 			"no package is a program, with package main and func main; a library cannot be started")
 		return nil
 	}
-	outputs, runsGo := namedOutputs(p, programs)
+	web := cmp.Or(p.Start, p.Processes[detect.WebProcess])
+	outputs, runsGo := namedOutputs(p, programs, p.Commands()...)
 	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
-	if len(outputs) == 0 {
+	if ofWeb, _ := namedOutputs(p, programs, web); len(outputs) == 0 || len(ofWeb) == 0 && (web != "" || !p.HasProcess()) {
+		unnamed := slices.DeleteFunc(slices.Clone(programs), func(pr program) bool {
+			return slices.ContainsFunc(outputs, func(o output) bool { return o.program == pr })
+		})
+		if len(unnamed) > 0 && programs[0].serves != surely || slices.Contains(unnamed, programs[0]) {
+			programs = unnamed
+		}
 		names := make([]string, len(programs))
 		for n, program := range programs {
 			names[n] = program.name
 		}
 		chosen := programs[slices.Index(names, p.ChooseApp(detect.Place{File: p.Manifest}, names))]
-		outputs = []output{{chosen, cmp.Or(unknownProgram(p), "bin/"+chosen.name)}}
-		d.Start, d.Worker = detect.Line("%s", path.Join(detect.AppDir, outputs[0].file)), chosen.serves == never
-	}
-	if len(p.Processes) > 0 && p.Processes[detect.WebProcess] == "" {
-		d.Start = ""
+		main := output{chosen, cmp.Or(unknownProgram(p), "bin/"+chosen.name)}
+		if !slices.Contains(outputs, main) {
+			outputs = slices.Insert(outputs, 0, main)
+		}
+		d.Start, d.Worker = detect.Line("%s", path.Join(detect.AppDir, main.file)), chosen.serves == never
 	}
 	proposeServices(w, d)
 	d.Stages = stages(p, w, v, outputs, runsGo)
@@ -82,10 +89,9 @@ type output struct {
 
 var word = regexp.MustCompile(`[\w./-]+`)
 
-// namedOutputs returns the programs that the commands name, also in their scripts, and whether they call go itself. A
+// namedOutputs returns the programs that some commands name, also in their scripts, and whether they call go itself. A
 // bare name is built into bin, as Heroku's buildpack does.
-func namedOutputs(p *detect.Project, programs []program) (outputs []output, runsGo bool) {
-	lines := p.Commands()
+func namedOutputs(p *detect.Project, programs []program, lines ...string) (outputs []output, runsGo bool) {
 	for _, w := range word.FindAllString(strings.Join(lines, " "), -1) {
 		if name := path.Clean(w); strings.HasSuffix(name, ".sh") || path.Ext(name) == "" && p.Interpreter(name) != "" {
 			lines = append(lines, p.Text(name))
@@ -126,7 +132,7 @@ func fileOf(p *detect.Project, word string) string {
 // unknownProgram returns the file that the first command expects from the build, such as ./out; "" for none.
 func unknownProgram(p *detect.Project) string {
 	words := programWords(strings.Join(p.Commands(), "\n"))
-	if len(words) == 0 || slices.Contains([]string{"go", "sh", "bash", "cd", "echo", "sleep", "set", "export"}, words[0]) {
+	if len(words) == 0 || !p.HasProcess() || slices.Contains(strings.Fields("go sh bash cd echo set export"), words[0]) {
 		return ""
 	}
 	if file := fileOf(p, words[0]); p.Interpreter(file) == "" && !strings.HasSuffix(file, ".sh") {

@@ -2,11 +2,11 @@
 package java
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/detect"
@@ -78,7 +78,7 @@ func describe(p *detect.Project) *detect.Description {
 		From: fmt.Sprintf("eclipse-temurin:%d-jre", java), Fallback: []string{"openjdk-17-jre-headless"},
 		Steps: []detect.Step{detect.AsAppUser(), detect.CopyFrom("build", detect.AppDir, ".")},
 	}
-	if len(p.Processes) > 0 || m.form == library { // the commands name the files of any module
+	if p.Start == "" && p.HasProcess() || m.form == library { // the commands name the files of any module
 		d.Stages = []detect.Stage{t.stage(nil, java), run}
 		checkCommands(p, d, m)
 		return d
@@ -152,7 +152,7 @@ func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 func checkCommands(p *detect.Project, d *detect.Description, m module) {
 	if m.framework.port != "" {
 		d.Env = map[string]string{strings.ToUpper(strings.ReplaceAll(m.framework.port, ".",
-			"_")): strconv.Itoa(detect.DefaultPort)}
+			"_")): fmt.Sprint(cmp.Or(p.Port, detect.DefaultPort))}
 	}
 	for word := range strings.FieldsSeq(strings.Join(p.Commands(), " ")) {
 		if slices.Contains([]string{"mvn", "mvnw", "gradle", "gradlew"}, path.Base(word)) {
@@ -180,7 +180,7 @@ func chooseModule(p *detect.Project, all []module) module {
 		return rank
 	}
 	sorting.SortStableFunc(programs, func(a, b module) int { return rank(b) - rank(a) })
-	if len(p.Processes) > 0 {
+	if p.Start == "" && p.HasProcess() {
 		return programs[0]
 	}
 	names := make([]string, len(programs))

@@ -26,7 +26,7 @@ func describe(p *detect.Project) *detect.Description {
 	if isRails(p) {
 		env = []string{"RAILS_ENV", "production", "RAILS_LOG_TO_STDOUT", "1", "RAILS_SERVE_STATIC_FILES", "1"}
 		assets, compile = describeRails(p, b, d)
-	} else if len(p.Commands()) == 0 {
+	} else if !p.HasProcess() {
 		findStart(p, b, d)
 	}
 	proposeServices(p, b, d)

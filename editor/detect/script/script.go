@@ -64,7 +64,7 @@ func describe(p *detect.Project) *detect.Description {
 		file = p.First(slices.Concat(programFiles, browserFiles)...)
 	}
 	d := &detect.Description{}
-	if len(p.Commands()) == 0 && file != "" {
+	if !p.HasProcess() && file != "" {
 		d.Start, d.Worker = startOf(p, file), len(p.Search(opensPort)) == 0 && !opensPort.MatchString(p.Code(file))
 	}
 	words, scripts := calledBy(p, append(p.Commands(), d.Start))
