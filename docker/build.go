@@ -26,8 +26,8 @@ import (
 type Build struct {
 	// Context is an absolute folder, or an address that the builder fetches. Then Dockerfile is relative to it.
 	Context, Dockerfile string
-	// Hidden is a folder that the Dockerfile does not see; "" for none.
-	Hidden                    string
+	// Hidden are the absolute paths of files and folders that the Dockerfile does not see.
+	Hidden                    []string
 	Target, Network, Platform string
 	Args                      map[string]string
 	Secrets                   map[string]BuildSecret
@@ -50,7 +50,7 @@ func (q Build) files() (*dockerfile.Context, error) {
 	} else if !filepath.IsAbs(q.Context) {
 		return nil, nil
 	}
-	files, err := dockerfile.Open(q.Context, q.Dockerfile, q.Hidden)
+	files, err := dockerfile.Open(q.Context, q.Dockerfile, q.Hidden...)
 	if err == nil && q.Text != "" && q.Text != files.Text {
 		files.Text, files.Extended = q.Text, true
 	}

@@ -29,8 +29,8 @@ type Context struct {
 }
 
 // Open reads a Dockerfile with its ignore file: its own one, else that of the context (Docker's manual, "Build
-// context"). hidden is a folder that is ignored too, if it is below the context. All paths are absolute.
-func Open(dir, file, hidden string) (*Context, error) {
+// context"). Those of hidden that are below the context are ignored too. All paths are absolute.
+func Open(dir, file string, hidden ...string) (*Context, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
@@ -43,9 +43,11 @@ func Open(dir, file, hidden string) (*Context, error) {
 		return nil, err
 	}
 	c := &Context{Dir: dir, Text: string(text), Ignore: string(ignore)}
-	if below, err := filepath.Rel(dir, hidden); err == nil && below != "." && filepath.IsLocal(below) {
-		literal := strings.NewReplacer("[", `\[`, "*", `\*`, "?", `\?`).Replace(filepath.ToSlash(below))
-		c.Ignore, c.Extended = c.Ignore+"\n/"+literal+"\n", true
+	for _, name := range hidden {
+		if below, err := filepath.Rel(dir, name); err == nil && below != "." && filepath.IsLocal(below) {
+			literal := strings.NewReplacer("[", `\[`, "*", `\*`, "?", `\?`).Replace(filepath.ToSlash(below))
+			c.Ignore, c.Extended = c.Ignore+"\n/"+literal+"\n", true
+		}
 	}
 	patterns, err := ignorefile.ReadAll(strings.NewReader(c.Ignore))
 	if err == nil {

@@ -47,7 +47,7 @@ func (p dockerfileProject) build(instructions string, tags ...string) (string, e
 	}
 	p.write("Dockerfile", "FROM "+base+"\n"+instructions)
 	q := docker.Build{
-		Context: p.dir, Dockerfile: filepath.Join(p.dir, "Dockerfile"), Hidden: filepath.Join(p.dir, "roboconf"),
+		Context: p.dir, Dockerfile: filepath.Join(p.dir, "Dockerfile"), Hidden: []string{filepath.Join(p.dir, "roboconf")},
 	}
 	return p.builder.Build(p.t.Context(), q, func(id string) []string {
 		tags = append(tags, p.tag(id))

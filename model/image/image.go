@@ -79,8 +79,10 @@ const (
 	NoHealth = "none"
 
 	// The values of KeyBuildFiles: what the ignore file of the Dockerfile leaves, which is the default, or what git sees.
-	FilesDocker = "dockerignore"
-	FilesGit    = "git"
+	// FilesProject is the first without the files of a model that is in the context itself, which FilesGit leaves out too.
+	FilesDocker  = "dockerignore"
+	FilesGit     = "git"
+	FilesProject = "project"
 
 	// The values of KeyBuildBuilder. The first one is the default.
 	BuilderDockerfile = "dockerfile"

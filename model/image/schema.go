@@ -29,7 +29,7 @@ func Keys() []properties.Key {
 		key(KeyImage, word), key(KeyBuild, nil), key(KeyDockerfile, nil), key(KeyTarget, word), key(KeyBuildNetwork, word),
 		key(KeyBuildAfter, nil), key(KeyBuildPass, nil), key(KeyBuildArg, nil), key(KeyBuildSecret, source(FromFile, FromVariable)),
 		key(KeyBuildContext, nil), key(KeyPlatform, word),
-		key(KeyBuildFiles, properties.Choice(FilesDocker, FilesGit)), key(KeyBuildMirrors, properties.Bool),
+		key(KeyBuildFiles, properties.Choice(FilesDocker, FilesGit, FilesProject)), key(KeyBuildMirrors, properties.Bool),
 		key(KeyBuildBuilder, properties.Choice(BuilderDockerfile, BuilderRailpack, BuilderPack)),
 		key(KeyEntrypoint, words), key(KeyCommand, words), key(KeyWorkdir, folder), key(KeyEnv, nil), key(KeyEnvFiles, nil),
 		key(KeyEnvPass, nil), key(KeyStopSignal, word), key(KeyTTY, properties.Bool), key(KeyStdin, properties.Bool),

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/properties"
 )
@@ -110,7 +111,7 @@ func (r *Result) WritesOutput() bool {
 // Stored returns a function that reports whether a copy of the application has a file, or something in a folder. Names
 // are relative to Base. With a source that git sees, a copy has only the model, because other files may be private.
 func (r *Result) Stored() func(name string, folder bool) bool {
-	git, plain := r.GitSources(), r.PlainSources()
+	git, plain := r.projects(), r.PlainSources()
 	return func(name string, folder bool) bool {
 		top, rest, _ := strings.Cut(name, "/")
 		inPlain := func(dir string) bool {
@@ -138,7 +139,7 @@ func within(name, dir string) bool {
 
 // ofProject returns a function that reports whether a file is in a source that git sees, and so is none of the model.
 func (l *loader) ofProject() func(name string) bool {
-	git := l.GitSources()
+	git := l.projects()
 	return func(name string) bool {
 		name = l.inModel(name)
 		return slices.ContainsFunc(git, func(dir string) bool { return dir == "." && !l.Owns(name) || within(name, dir) })
@@ -160,7 +161,8 @@ func (f folder) projectFolders() func(name string) bool {
 	if !slices.ContainsFunc(entries, other) {
 		return nil
 	}
-	git := f.gitSources()
+	git, contexts := f.gitSources()
+	git = append(git, contexts...)
 	if git == nil {
 		return nil
 	}
@@ -173,21 +175,30 @@ func (f folder) projectFolders() func(name string) bool {
 	}
 }
 
-// gitSources is Result.GitSources before the graph is known: it reads the settings in all folders of graph/.
-func (f folder) gitSources() (list []string) {
+// gitSources is Result.GitSources before the graph is known: it reads the settings in all folders of graph/. It also
+// returns the contexts of contextOf.
+func (f folder) gitSources() (list, contexts []string) {
 	entries, _ := fs.ReadDir(f.fsys, f.path(graphDir)) // the loader reports what it cannot read
 	for _, e := range entries {
-		if text, _ := f.read(f.path(graphDir, e.Name(), RecipeFile)); strings.Contains(text, KeySource) {
-			if dir, git := sourceIn(readRecipe(RecipeFile, properties.Parse(text))); git {
-				list = append(list, dir)
-			}
+		text, _ := f.read(f.path(graphDir, e.Name(), RecipeFile))
+		if !strings.Contains(text, KeySource) && !strings.Contains(text, image.KeyBuildFiles) {
+			continue
+		}
+		v := readRecipe(RecipeFile, properties.Parse(text))
+		if dir, git := sourceIn(v); git {
+			list = append(list, dir)
+		} else if dir := contextOf(v.Valid(image.KeyBuild), v.Valid(image.KeyBuildFiles)); dir != "" {
+			contexts = append(contexts, dir)
 		}
 	}
-	return list
+	return list, contexts
 }
 
 // MayHaveGitSources reports, without loading an application, whether one of its recipes names a source that git sees.
-func MayHaveGitSources(fsys fs.FS) bool { return openFolder(fsys).gitSources() != nil }
+func MayHaveGitSources(fsys fs.FS) bool {
+	list, _ := openFolder(fsys).gitSources()
+	return list != nil
+}
 
 // BaseOf returns Result.Base for a file system.
 func BaseOf(fsys fs.FS) string { return openFolder(fsys).base }

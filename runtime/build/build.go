@@ -116,6 +116,7 @@ type project struct {
 	tree       string // the work tree of git, else Project; without links
 	dotenv     map[string]string
 	components map[string]*component // those with an instance, and those that their builds need
+	ofModel    []string              // see modelPaths; nil until it is needed
 	notes      []string
 	problems   []error
 }

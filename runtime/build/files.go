@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/shellword"
+	modelload "github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -69,6 +70,17 @@ func (p *project) shown(name string) string {
 	return name
 }
 
+// modelPaths returns the files and folders of a model that shares its folder with a project.
+func (p *project) modelPaths() []string {
+	if p.ofModel == nil {
+		fsys := os.DirFS(p.Source)
+		for _, name := range modelload.Dir(fsys, modelload.Options{}, nil).OwnPaths(fsys) {
+			p.ofModel = append(p.ofModel, filepath.Join(p.Source, name))
+		}
+	}
+	return p.ofModel
+}
+
 // largestFile limits a file with variables or for a program, because a recipe may name a device.
 const largestFile = 1 << 20
 
@@ -122,7 +134,7 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 		if c.build == nil || c.options.git || !filepath.IsAbs(c.build.Context) {
 			continue
 		}
-		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden)
+		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden...)
 		if err != nil {
 			continue // it was there for the build
 		}

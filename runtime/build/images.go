@@ -43,7 +43,7 @@ func (c *component) readImage() (needs []need) {
 		return nil
 	}
 	c.build = &docker.Build{
-		Hidden: c.Source, Target: c.value(image.KeyTarget), Network: c.value(image.KeyBuildNetwork), Platform: c.platform,
+		Hidden: []string{c.Source}, Target: c.value(image.KeyTarget), Network: c.value(image.KeyBuildNetwork), Platform: c.platform,
 		Args: map[string]string{}, Secrets: map[string]docker.BuildSecret{}, Contexts: map[string]string{},
 	}
 	if c.build.Network == "host" {
@@ -51,6 +51,9 @@ func (c *component) readImage() (needs []need) {
 	}
 	c.readOptions()
 	c.readDockerfile()
+	if c.build.Context == c.Source && (c.options.git || strings.EqualFold(c.value(image.KeyBuildFiles), image.FilesProject)) {
+		c.build.Hidden = c.modelPaths()
+	}
 	for _, name := range c.list(image.KeyBuildPass) {
 		if value, set := c.lookup(name); set {
 			c.build.Args[name] = value
@@ -89,7 +92,7 @@ func (c *component) readOptions() {
 		}
 		return value
 	}
-	c.options.git = choice(image.KeyBuildFiles, image.FilesDocker, image.FilesGit) == image.FilesGit
+	c.options.git = choice(image.KeyBuildFiles, image.FilesDocker, image.FilesGit, image.FilesProject) == image.FilesGit
 	c.options.mirrors = choice(image.KeyBuildMirrors, "false", "true") == "true"
 	builder := choice(image.KeyBuildBuilder, image.BuilderDockerfile, image.BuilderRailpack, image.BuilderPack)
 	if builder != image.BuilderDockerfile {

@@ -65,7 +65,7 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 	}
 	defer s.Close()
 	var without []string
-	for _, dir := range []string{j.Hidden, realPath(j.project.Cache)} {
+	for _, dir := range append([]string{realPath(j.project.Cache)}, j.Hidden...) {
 		if rest, err := filepath.Rel(j.Context, dir); err == nil && rest != "." && filepath.IsLocal(rest) {
 			without = append(without, filepath.ToSlash(rest))
 		}

@@ -50,7 +50,7 @@ func copyApplication(ctx context.Context, source string, loaded *load.Result, to
 // .rbcignore excludes (PL-11). It refuses symbolic links, because they may point outside.
 func Copy(ctx context.Context, from, to string) error {
 	loaded := load.Dir(os.DirFS(from), load.Options{}, nil)
-	if len(loaded.GitSources()) > 0 {
+	if loaded.SharesFolder() {
 		return copyApplication(ctx, from, loaded, to, "")
 	}
 	return copyOnly(ctx, from, to, "", func(string, bool) bool { return true })

@@ -4,11 +4,13 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/javaprops"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/image"
 )
 
@@ -36,11 +38,21 @@ func SpecDigest(s *image.Spec) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", s.Values)))
 }
 
-// UsedImages returns the components that are images and have an instance, sorted.
+// UsedImages returns the components that are images and have an instance, or get one from a command, sorted.
 func (t *Template) UsedImages() (components []string) {
 	for _, i := range model.Walk(t.App.Instances) {
 		if t.Images[i.Component] != nil {
 			components = append(components, i.Component)
+		}
+	}
+	for _, s := range t.App.Scripts {
+		if len(t.Images) == 0 || path.Ext(s.Name) != ".commands" {
+			continue
+		}
+		for _, in := range command.AsWritten(command.Parse(s.Name, "", s.Text), nil) {
+			if in.Kind == command.Create && t.Images[in.Component.Text] != nil {
+				components = append(components, in.Component.Text)
+			}
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(components)))

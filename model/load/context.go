@@ -1,0 +1,59 @@
+package load
+
+import (
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// contextOf returns the context of a build that leaves out the files of the model; "" for any other.
+func contextOf(build, files string) string {
+	dir := sourceOf(build)
+	if top, _, _ := strings.Cut(dir, "/"); OutsideSource(top) || files != image.FilesGit && files != image.FilesProject {
+		return ""
+	}
+	return dir
+}
+
+// projects returns the folders whose files are no part of the model: GitSources, and the contexts of builds.
+func (r *Result) projects() []string {
+	list := r.GitSources()
+	for _, s := range r.Images { // any order: callers only search the list
+		if dir := contextOf(s.Values[image.KeyBuild], s.Values[image.KeyBuildFiles]); dir != "" {
+			list = append(list, dir)
+		}
+	}
+	return list
+}
+
+// SharesFolder reports whether files in the folder of the model may be those of a project, see Stored.
+func (r *Result) SharesFolder() bool { return len(r.projects()) > 0 }
+
+// OwnPaths returns the files of which Owns is true. A folder stands for its files if it has no others. fsys is the folder
+// of the model.
+func (r *Result) OwnPaths(fsys fs.FS) []string {
+	paths, _ := r.ownPaths(fsys, ".")
+	return paths
+}
+
+func (r *Result) ownPaths(fsys fs.FS, dir string) (paths []string, whole bool) {
+	entries, err := fs.ReadDir(fsys, dir)
+	whole = err == nil
+	for _, e := range entries {
+		name := path.Join(dir, e.Name())
+		var inner []string
+		own := r.Owns(name)
+		if e.IsDir() && !own && dir != packages.Dir && (dir != "." || slices.Contains(modelFolders, name)) {
+			inner, own = r.ownPaths(fsys, name)
+		}
+		if own {
+			inner = []string{name}
+		}
+		paths, whole = append(paths, inner...), whole && own
+	}
+	return paths, whole
+}

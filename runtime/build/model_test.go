@@ -1,0 +1,58 @@
+package build
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// The model is in the root of a project that has folders with the same names.
+func TestAModelInTheContextIsLeftOut(t *testing.T) {
+	own := []string{"Dockerfile", "commands", "commands/import.py", "output", "output/a", "packages", "packages/ui", "packages/ui/a"}
+	for _, files := range []string{"git", "project"} {
+		f := newFixture(t, texts{"web": "build = .\nbuild.files = " + files}, texts{
+			"roboconf/Dockerfile": "FROM scratch\n", "roboconf/packages/ui/a": "", "roboconf/output/a": "",
+			"roboconf/commands/import.py": "", "roboconf/commands/clean.commands": "stop all /web\n", "roboconf/.roboconf/check": "",
+		})
+		f.Project = f.Source
+		var err error
+		if f.Template, err = template.Read(f.Source); err != nil {
+			t.Fatal(err)
+		}
+		var names []string
+		f.engine.inspect = func(b docker.Build) {
+			context, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...)
+			if err == nil {
+				err = context.Walk(".", func(name string, _ fs.DirEntry) error { names = append(names, name); return nil })
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		}
+		f.lock()
+		same(t, "the context for "+files, names, own)
+
+		stored := t.TempDir()
+		if err := template.Copy(t.Context(), f.Source, stored); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(filepath.Join(stored, "Dockerfile")); err == nil {
+			t.Errorf("with %s, a copy of the model has files of the project", files)
+		}
+	}
+}
+
+func TestAnImageThatOnlyACommandCreatesIsBuilt(t *testing.T) {
+	f := newFixture(t, texts{"web": "build = .", "unused-task": "build = .", "unused": "build = ."}, texts{
+		"roboconf/commands/task.commands": "create unused-task-vm as task\ncreate unused-task as it under /task\n",
+	})
+	if used := f.Template.UsedImages(); !slices.Equal(used, []string{"unused-task", "web"}) {
+		t.Errorf("the images are %q", used)
+	}
+}
