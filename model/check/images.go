@@ -94,10 +94,10 @@ func twoImages(s *subject) (found []diag.Problem) {
 }
 
 // onlyGroupsImages reports whether a component is extended by images alone. These take nothing from its recipe.
-func (r *recipes) onlyGroupsImages(c *model.Component) bool {
-	if len(r.result.Images) == 0 {
+func (s *subject) onlyGroupsImages(c *model.Component) bool {
+	if len(s.result.Images) == 0 {
 		return false
 	}
-	subs := r.graph.Subs(c)
-	return len(subs) > 0 && !slices.ContainsFunc(subs, func(sub *model.Component) bool { return r.result.Images[sub.Name] == nil })
+	subs := s.graph.Subs(c)
+	return len(subs) > 0 && !slices.ContainsFunc(subs, func(sub *model.Component) bool { return s.result.Images[sub.Name] == nil })
 }

@@ -50,10 +50,12 @@ func openRecipes(s *subject) *recipes {
 // component checks one component. Without a folder nothing else is checked.
 func (r *recipes) component(c *model.Component, installer string) []diag.Problem {
 	dir, ok := r.folderOf(c)
-	if ok {
+	// Such a component may have the Dockerfile of its images in its folder.
+	groups := r.onlyGroupsImages(c) && (!ok || dir == c.Name && slices.Equal(r.files[dir], []string{"Dockerfile"}) || len(r.files[dir]) == 0)
+	if ok && !groups {
 		return r.check(c, installer, dir)
 	}
-	if r.adrift(c) || r.renamed() || r.onlyGroupsImages(c) {
+	if groups || r.adrift(c) || r.renamed() {
 		r.again = true
 		return nil
 	}

@@ -114,7 +114,7 @@ func rootInstaller(s *subject, c *model.Component) []diag.Problem {
 	if !s.graph.IsRoot(c) {
 		return nil
 	}
-	if s.unsure(c) || s.meant(c.Name) {
+	if s.unsure(c) || s.meant(c.Name) || s.onlyGroupsImages(c) {
 		s.again = true
 		return nil
 	}

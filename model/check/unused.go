@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -14,7 +15,12 @@ import (
 // value uses.
 // Reusable recipes are not checked, because they export for other applications.
 func unusedExports(s *subject, c *model.Component) (found []diag.Problem) {
-	return s.unusedVariables(c.Name, &c.Origin, c.Exports, nil)
+	found = s.unusedVariables(c.Name, &c.Origin, c.Exports, nil)
+	if v, runs := packages.ProcessOf(c); runs && s.result.Images[c.Name] != nil { // roboconf add app reads it
+		s.again = true
+		found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Place == c.Place(v.Span) })
+	}
+	return found
 }
 
 func facetUnusedExports(s *subject, f *model.Facet) []diag.Problem {
