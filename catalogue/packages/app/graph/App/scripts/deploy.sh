@@ -8,7 +8,9 @@ source "${0%/*}/lib/app.sh"
 own_folder "$(app_user)" "$ROBOCONF_FILES_DIR"
 cd "$ROBOCONF_FILES_DIR" || exit
 
-if [[ -f build ]]; then
-	[[ $(head -n 1 build) != *$'\r' ]] || fail "the script build has CRLF line ends: save it with LF"
-	as_app sh -c 'chmod +x build && ./build'
+script=build
+if [[ -f roboconf-build ]]; then script=roboconf-build; fi # for a source that has a folder build
+if [[ -f $script ]]; then
+	[[ $(head -n 1 "$script") != *$'\r' ]] || fail "the script $script has CRLF line ends: save it with LF"
+	as_app sh -c "chmod +x $script && ./$script"
 fi
