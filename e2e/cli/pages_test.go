@@ -51,13 +51,18 @@ func (u *user) removesAtEnd(t *testing.T, args ...string) {
 
 // balancerOnFreePort publishes the balancer of an application on another port than 8080, which may be in use.
 func balancerOnFreePort(t *testing.T, dir string) int {
+	return onFreePort(t, filepath.Join(dir, "instances", "main.instances"), " 8080:")
+}
+
+// onFreePort replaces a published port in a file, given as " PORT:", and returns the new one.
+func onFreePort(t *testing.T, file, published string) int {
 	free, err := freeport.Listen("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer free.Close()
 	port := free.Addr().(*net.TCPAddr).Port
-	replaceIn(t, filepath.Join(dir, "instances", "main.instances"), ` 8080:80;`, fmt.Sprintf(" %d:80;", port))
+	replaceIn(t, file, published, fmt.Sprintf(" %d:", port))
 	return port
 }
 

@@ -12,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/wait"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
 // The commands of docs/tutorial.md work as typed, and print the lines that follow them there.
@@ -30,7 +29,7 @@ func TestTutorial(t *testing.T) {
 	address := ""
 	for _, entry := range typed {
 		lines := strings.Split(strings.TrimSpace(entry), "\n")
-		line := strings.ReplaceAll(lines[0], "localhost:8080", address)
+		line := strings.ReplaceAll(lines[0], "localhost:8000", address)
 		run := func() error {
 			said, err := u.shell(t, dir, line).CombinedOutput()
 			for _, want := range lines[1:] {
@@ -49,21 +48,13 @@ func TestTutorial(t *testing.T) {
 			}
 		}
 		switch {
-		case strings.HasPrefix(line, "roboconf up --watch"): // in the second terminal
-			startCommand(t, u.shell(t, dir, "exec "+line)).Containing(t, 0, "11 of 11 started")
 		case line == "curl -s "+address: // some seconds later
 			wait.Until(t, line, run)
-		case strings.HasPrefix(line, "roboconf fault"):
-			folder, status := u.managed(t, dir)
-			events := follow(t, folder, status.Revision)
-			events.Expect("/postgresql")
-			mustRun()
-			events.For(t, 0, "the binding on a new machine", reaches("/postgresql/server/notes", lifecycle.DeployedStarted))
 		default:
 			mustRun()
 		}
-		if strings.HasPrefix(line, "roboconf add") {
-			address = fmt.Sprint("localhost:", balancerOnFreePort(t, dir))
+		if strings.HasPrefix(line, "roboconf init") {
+			address = fmt.Sprint("localhost:", onFreePort(t, filepath.Join(dir, "roboconf/graph/Web/recipe.properties"), " 8000:"))
 		}
 	}
 	if left, _ := os.ReadDir(u.root); len(typed) < 10 || len(left) > 0 {
