@@ -1,8 +1,10 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"path"
 	"slices"
 	"strconv"
@@ -20,6 +22,7 @@ import (
 const (
 	nameField     = "name"
 	sourceField   = "source"
+	formField     = "form"
 	countField    = "count"
 	balancerField = "balancer"
 	packagesField = "packages"
@@ -32,14 +35,14 @@ const noService = "none"
 
 // serviceFields are the services that the form for an application asks for, by facet.
 var serviceFields = []overlay.Field{
-	{ID: "sql", Label: "SQL database", Hint: "none; with one, the processes get DATABASE_URL"},
-	{ID: "cache", Label: "Cache", Hint: "none; with one, the processes get CACHE_URL"},
-	{ID: "amqp", Label: "Message queue", Hint: "none; with one, the processes get AMQP_URL"},
+	{ID: "sql", Label: "SQL database", Hint: "with one, the processes get DATABASE_URL"},
+	{ID: "cache", Label: "Cache", Hint: "with one, the processes get CACHE_URL"},
+	{ID: "amqp", Label: "Message queue", Hint: "with one, the processes get AMQP_URL"},
 }
 
-// addForms returns the form for an application with a Procfile, then one for each package that adds something.
+// addForms returns the form for the user's own program, then one for each package that adds something.
 func addForms(d *edit.Draft, snap *workspace.Snapshot) []*addForm {
-	forms := []*addForm{appForm(snap)}
+	forms := []*addForm{appForm(d, snap)}
 	for _, e := range edit.List(d) {
 		p := catalogue.Find(e.Name)
 		if e.Added {
@@ -69,23 +72,27 @@ func sourceFolders(snap *workspace.Snapshot) (dirs []string) {
 
 // appForm returns the form for a source folder. If the application runs that folder already, it proposes the name of
 // that component, so that new lines of the Procfile are added to it.
-func appForm(snap *workspace.Snapshot) *addForm {
-	source := overlay.Field{ID: sourceField, Label: "Source folder", Hint: "the folder with the Procfile; one elsewhere is copied in"}
-	for _, dir := range sourceFolders(snap) {
-		source.Choices = append(source.Choices, overlay.Choice{Value: dir})
-		if source.Value == "" {
-			source.Value = dir
+func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
+	source := overlay.Field{ID: sourceField, Label: "Source folder", Hint: "the folder of your program; it may be elsewhere"}
+	added := d.Sources()
+	for _, dir := range slices.Concat(sourceFolders(snap), slices.Sorted(maps.Values(added)), strings.Fields(d.UsualSource())) {
+		if choice := (overlay.Choice{Value: dir}); !slices.Contains(source.Choices, choice) {
+			source.Choices, source.Value = append(source.Choices, choice), cmp.Or(source.Value, dir)
 		}
 	}
 	name := overlay.Field{ID: nameField, Label: "Component name", Hint: "by default that of the application"}
-	for _, c := range snap.Result.App.Graph.Components() {
-		if o := snap.Result.Overlays[c.Name]; c.Extends.Name == "App" && o != nil && o.Source == source.Value {
-			name.Value = c.Name
+	for _, component := range slices.Sorted(maps.Keys(added)) {
+		if added[component] == source.Value {
+			name.Value = component
 		}
 	}
+	form := overlay.Field{ID: formField, Label: "Deployed as", Hint: "by default an image, if it has dependencies", Choices: []overlay.Choice{
+		{Value: string(edit.ImageForm), Detail: "with its dependencies; needs containers"},
+		{Value: string(edit.SourceForm), Detail: "with Debian's packages; also for hosts"},
+	}}
 	f := &addForm{
-		name: edit.AppPackage, title: "Your application", detail: "from the lines of its Procfile, behind a balancer",
-		fields: []overlay.Field{source, name}, request: appRequest,
+		name: edit.AppPackage, title: "Your application", detail: "with its processes, behind a balancer",
+		fields: []overlay.Field{source, name, form}, request: appRequest,
 	}
 	for _, field := range serviceFields {
 		for _, p := range catalogue.Providers(field.ID) {
@@ -109,10 +116,11 @@ func appForm(snap *workspace.Snapshot) *addForm {
 func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
 	a := edit.App{
 		Name: strings.TrimSpace(answers[nameField]), Source: answers[sourceField],
+		Form:     edit.Form(strings.TrimSpace(answers[formField])),
 		Balancer: strings.TrimSpace(answers[balancerField]), Packages: listed(answers[packagesField]),
 	}
 	if a.Source == "" {
-		return nil, nil, missingAnswer{sourceField, "Type the path of the folder that has the Procfile."}
+		return nil, nil, missingAnswer{sourceField, "Type the path of the folder of your program."}
 	}
 	if typed := strings.TrimSpace(answers[countField]); typed != "" {
 		if a.Count, _ = strconv.Atoi(typed); a.Count < 1 {
@@ -125,8 +133,11 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 			needs, a.Needs = append(needs, name), append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
 		}
 	}
+	if needs == nil && slices.ContainsFunc(serviceFields, func(f overlay.Field) bool { return strings.TrimSpace(answers[f.ID]) != "" }) {
+		needs, a.Needs = []string{noService}, []catalogue.Ref{} // so that none is proposed
+	}
 	args := slices.Concat([]string{edit.AppPackage}, strings.Fields(a.Name), flagWith(sourceField, a.Source),
-		flagWith("needs", needs...), flagWith(countField, strings.TrimSpace(answers[countField])),
+		flagWith(formField, string(a.Form)), flagWith("needs", needs...), flagWith(countField, strings.TrimSpace(answers[countField])),
 		flagWith(balancerField, a.Balancer), flagWith(packagesField, a.Packages...))
 	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, a) }, args, nil
 }

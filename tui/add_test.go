@@ -24,7 +24,7 @@ func sourceTree(t testing.TB) string {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
-		"Procfile": "web: python3 app.py\nworker: python3 work.py\n", "app.py": "print(1)\n", "requirements.txt": "flask\n",
+		"Procfile": "web: python3 app.py\nworker: python3 work.py\n", "app.py": "print(1)\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o666); err != nil {
 			t.Fatal(err)
@@ -101,6 +101,23 @@ func TestFromAProcfileToARun(t *testing.T) {
 	}
 }
 
+func TestAProgramWithDependenciesBecomesAnImage(t *testing.T) {
+	p := sitAtSource(t, 120, 40, diag.English)
+	p.write("requirements.txt", "psycopg2-binary\n")
+	p.Keys("ctrl+k", "C", "enter", "enter")
+	p.See("Shop is built as an image", "psycopg2-binary suggests postgresql")
+	p.Keys("up", "up", "up", "up", "up", "up")
+	p.Type("none\n")
+	p.Keys("end", "enter", "enter")
+	p.See("added app")
+	if recipe := p.read("graph/ShopWeb/recipe.properties"); !strings.Contains(recipe, "build = .") || strings.Contains(recipe, "DATABASE") {
+		t.Errorf("the recipe is\n%s", recipe)
+	}
+	if script := p.copied("a"); !strings.Contains(script, "--needs none") {
+		t.Errorf("the commands are\n%s", script)
+	}
+}
+
 func TestEscapeAddsNothingAndUndoRemovesAll(t *testing.T) {
 	p := sit(t, "lamp", 120, 40)
 	before := p.files()
@@ -164,21 +181,23 @@ func TestAddingRefusesFilesThatChangedMeanwhile(t *testing.T) {
 func TestWrongAnswersAreCorrectedInTheForm(t *testing.T) {
 	p := sit(t, "lamp", 80, 24)
 	p.Keys("ctrl+k", "C", "enter")
-	p.See("the folder with the Procfile")
+	p.See("the folder of your program")
 	p.Type("nowhere\n")
 	p.See("✗ nowhere", "there is no folder")
-	p.Type(sourceTree(t) + "\n")
+	source := sourceTree(t)
+	p.Type(source + "\n")
 	p.See("The component HAProxy is declared several times") // the sample has its own
 	p.Keys("end", "up", "up")
 	p.Type("nginx\n")
-	p.See("it was copied to src")
+	p.See("/Procfile: web, worker")
 	p.Keys("up", "up", "up")
 	p.Type("many\n")
 	p.See("✗ many", "the number of web processes is 1 or more")
 	p.Type("3\n")
 	p.Keys("enter", "enter")
 	instances := p.read("instances/" + p.ws.Snapshot().Result.App.Descriptor.InstanceEntry)
-	if p.read("src/app.py") == "" || !strings.Contains(instances, "count: 3;") {
+	inPlace, _ := filepath.Rel(p.dir, source)
+	if !strings.Contains(p.read("graph/Lamp/recipe.properties"), "source = "+inPlace) || !strings.Contains(instances, "count: 3;") {
 		t.Error("the answers were not used")
 	}
 }

@@ -4,19 +4,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/model/cron"
-	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/rollout"
-	"github.com/roboconf/workbench/model/textfile"
 )
 
 // AppPackage is the package that runs the lines of a Procfile.
@@ -24,8 +19,8 @@ const AppPackage = "app"
 
 // Lines of a Procfile with a meaning.
 const (
-	web     = "web"
-	release = "release"
+	web     = detect.WebProcess
+	release = detect.ReleaseProcess
 )
 
 // backendFacet is what a balancer imports.
@@ -34,13 +29,17 @@ const backendFacet = "http-backend"
 // NoBalancer is the value of App.Balancer for none.
 const NoBalancer = "none"
 
-// App is an application with a Procfile to add.
+// App is a program to add.
 type App struct {
 	// Name is that of its component; "" for one after the application.
 	Name string
-	// Source is the folder of the Procfile, relative to the application; "" to look for it.
+	// Source is its folder, relative to the application; "" to look for it.
 	Source string
-	// Needs are facets or packages that it gets a binding of.
+	// Form is "" for the one that it has, or else for one that works.
+	Form Form
+	// Start and Program are detect.Choices.Start and App; "" for those of the last time.
+	Start, Program string
+	// Needs are facets or packages that it gets a binding of. If that is nil, a new image gets what its drivers suggest.
 	Needs []catalogue.Ref
 	// Packages are Debian packages besides those that its files suggest.
 	Packages []string
@@ -54,43 +53,56 @@ type App struct {
 	On string
 }
 
-// AddApp adds a component for each line of a Procfile, with instances, services and a balancer. For an application that
-// is there already, it adds what is missing, and removes the processes whose lines are gone.
+// AddApp adds a component for each process of a program, with instances, services and a balancer. For an application
+// that is there already, it adds what is missing, and removes the processes whose lines are gone.
 func (d *Draft) AddApp(ctx context.Context, a App) error {
-	if _, err := d.obtain(ctx, catalogue.Ref{Location: AppPackage}); err != nil {
-		return err
-	}
 	named := a.Name != ""
 	if err := d.nameApp(&a); err != nil {
 		return err
 	}
-	dir, processes, err := d.readProcesses(a)
+	p, err := d.readProgram(ctx, a)
 	if err == nil {
-		err = d.checkSource(a.Name, named, dir)
+		err = d.checkSource(p, named)
 	}
 	if err == nil {
-		err = d.removeProcesses(a, processes)
+		err = d.leaveForm(p)
+	}
+	if err == nil {
+		err = p.checkOptions()
+	}
+	if err == nil {
+		err = d.obtainFor(ctx, p)
+	}
+	if err == nil {
+		err = d.removeProcesses(p)
 	}
 	if err != nil {
 		return err
 	}
-	added, err := d.declareApp(a, dir, processes)
+	added, err := d.declareApp(p)
 	if err == nil {
-		err = d.instantiateApp(a, added)
+		err = d.instantiateApp(p, added)
 	}
-	for _, need := range a.Needs {
-		if err == nil {
-			err = d.Add(ctx, Service{Ref: need, For: []string{a.Name}})
-		}
+	if err == nil {
+		err = d.addServices(ctx, p)
 	}
 	if err == nil && (slices.Contains(added, web) || a.Balancer != "") {
 		err = d.addBalancer(ctx, a.Balancer)
 	}
-	d.ignoreLocal()
 	d.addRepair()
 	if d.create(model.RolloutFile, rollout.Starter) {
 		d.note("with %s, a changed recipe of any component is now rolled out in place", model.RolloutFile)
 	}
+	return err
+}
+
+// obtainFor copies the package that the form of a program needs.
+func (d *Draft) obtainFor(ctx context.Context, p *program) error {
+	name := AppPackage
+	if p.Form == ImageForm {
+		name = "base"
+	}
+	_, err := d.obtain(ctx, catalogue.Ref{Location: name})
 	return err
 }
 
@@ -100,7 +112,7 @@ func (d *Draft) nameApp(a *App) error {
 	switch c := g.Component(a.Name); {
 	case !model.IsTypeName(a.Name):
 		return fmt.Errorf("%q cannot be the name of a component: write letters, digits, _ and -, such as Shop", a.Name)
-	case g.Facet(a.Name) != nil, c != nil && c.Extends.Name != "App":
+	case g.Facet(a.Name) != nil, c != nil && d.formOf(a.Name) == "":
 		return fmt.Errorf("the graph has a type %s already; choose another name: roboconf add app NAME", a.Name)
 	case a.Count < 0 || a.Count > 1000:
 		return fmt.Errorf("%d is no number of web processes; write one from 1 to 1000", a.Count)
@@ -108,98 +120,94 @@ func (d *Draft) nameApp(a *App) error {
 	return nil
 }
 
-// checkSource keeps a second application from taking the place of the first by mistake.
-func (d *Draft) checkSource(name string, named bool, dir string) error {
-	if dir != "." && slices.Contains(d.before.Sources(), ".") && d.before.Overlays[name] == nil {
-		d.note("another application has the source folder \".\", so a change in %s restarts it too; move that one to its own folder", dir)
+// Sources returns the source folders of the programs that AddApp has added, by their components.
+func (d *Draft) Sources() map[string]string {
+	all := map[string]string{}
+	for _, c := range d.graph().Components() {
+		if o := d.Model().Overlays[c.Name]; c.Extends.Name == "App" && o != nil && o.Source != "" {
+			all[c.Name] = o.Source
+		} else if g, err := readGenerated(d.files, c.Name); err == nil {
+			all[c.Name] = g.Source
+		}
 	}
-	switch o := d.before.Overlays[name]; {
-	case o == nil || o.Source == "" || o.Source == dir:
+	return all
+}
+
+// checkSource keeps a second application from taking the place of the first by mistake.
+func (d *Draft) checkSource(p *program, named bool) error {
+	sources := d.Sources()
+	for _, dir := range sources { // any order: the note is the same
+		if sources[p.Name] == "" && dir != p.Source && below(dir, p.Source) {
+			d.note("another application has the source folder %q, so a change in %s restarts it too; "+
+				"move that one to its own folder", dir, p.Source)
+		}
+	}
+	switch before := sources[p.Name]; {
+	case before == "" || before == p.Source:
 	case named:
-		d.caution("%s will run the folder %s in place of %s", name, dir, o.Source)
+		d.caution("%s will run the folder %s in place of %s", p.Name, p.Source, before)
 	default:
 		return fmt.Errorf("%s runs the folder %s already; give another application its own name: roboconf add app NAME",
-			name, o.Source)
+			p.Name, before)
 	}
 	return nil
 }
 
-// readProcesses returns the source folder and the lines of its Procfile.
-func (d *Draft) readProcesses(a App) (dir string, list []process, err error) {
-	if dir, err = d.sourceFolder(a); err != nil {
-		return "", nil, err
+// declareApp declares the components that are missing, and returns their processes. It writes the recipes of all.
+func (d *Draft) declareApp(p *program) (added []string, err error) {
+	if d.graph().Component(p.Name) == nil {
+		property, value := p.Form.basis()
+		err = d.declare("# What the processes of %s have in common.\n%[1]s {\n\t%s: %s;\n}\n", p.Name, property, value)
 	}
-	file := path.Join(dir, procfile)
-	text, form, err := textfile.Read(d.files, file)
-	if err == nil && (form.OldMac || form.Encoding != textfile.UTF8 && form.Encoding != textfile.Windows1252) {
-		err = fmt.Errorf("a shell cannot read %s; save it as UTF-8 with usual line ends", file)
-	}
-	if err == nil {
-		list, err = parseProcfile(file, text)
-	}
-	if err != nil {
-		return "", nil, err
-	}
-	var names []string
-	for _, p := range list {
-		names = append(names, p.name)
-	}
-	for _, name := range slices.Sorted(maps.Keys(a.Cron)) {
-		if !slices.Contains(names, name) || name == web || name == release {
-			tasks := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == web || name == release })
-			return "", nil, fmt.Errorf("%s has no task %s that could run at certain times%s", file, name, choices(name, tasks))
-		}
-		if _, err := cron.Parse(a.Cron[name], ""); err != nil {
-			return "", nil, fmt.Errorf("the times of %s: %w", name, err)
-		}
-	}
-	if a.Count > 1 && !slices.Contains(names, web) {
-		return "", nil, fmt.Errorf("the count is that of web processes, and %s has no line web", file)
-	}
-	d.note("%s: %s", file, strings.Join(names, ", "))
-	d.noteDependencies(dir)
-	return dir, list, nil
-}
-
-// declareApp declares the components that are missing, and returns their processes.
-func (d *Draft) declareApp(a App, dir string, processes []process) (added []string, err error) {
-	if d.graph().Component(a.Name) == nil {
-		err = d.declare("# What the processes of %s have in common.\n%s {\n\textends: App;\n}\n", path.Join(dir, procfile), a.Name)
-	}
-	d.writeSettings(a, dir, processes)
-	imports := ""
-	if slices.ContainsFunc(processes, func(p process) bool { return p.name == release }) {
-		imports = "\timports: " + a.Name + camel(release) + ".process;\n"
-	}
-	for _, p := range processes {
-		name, facet, imports := a.Name+camel(p.name), "app-worker", imports
-		if c := d.graph().Component(name); err != nil || c != nil && c.Extends.Name == a.Name {
+	for _, line := range p.processes {
+		name, text := p.component(line.name), ""
+		if c := d.graph().Component(name); err != nil || c != nil && c.Extends.Name == p.Name {
 			continue
 		}
-		switch {
-		case p.name == web:
-			facet = "app-web"
-		case p.name == release:
-			facet, imports = "app-job", ""
-		case a.Cron[p.name] != "":
-			facet = "app-job"
+		facet, exports := p.role(line.name)
+		if facet != "" {
+			text = "\tfacets: " + facet + ";\n"
 		}
-		added = append(added, p.name)
-		err = d.declare("%s {\n\textends: %s;\n\tfacets: %s;\n%s\texports: process = %s;\n}\n",
-			name, a.Name, facet, imports, p.name)
+		if p.has(release) && line.name != release {
+			text += "\timports: " + p.component(release) + ".process;\n"
+		}
+		added = append(added, line.name)
+		err = d.declare("%s {\n\textends: %s;\n%s\texports: process = %s%s;\n}\n", name, p.Name, text, line.name, exports)
 	}
 	if err == nil && slices.Contains(added, release) {
-		err = d.awaitRelease(a, processes)
+		err = d.awaitRelease(p)
+	}
+	switch {
+	case err != nil:
+	case p.Form == ImageForm:
+		err = d.writeImage(p)
+	default:
+		d.writeSettings(p)
 	}
 	return added, err
 }
 
+// role returns the facet of the component of a process, and the end of its exports.
+func (p *program) role(process string) (facet, exports string) {
+	switch {
+	case p.Form == ImageForm && process == web:
+		return backendFacet, fmt.Sprintf(", port = %d", p.port)
+	case p.Form == ImageForm:
+		return "", ""
+	case process == web:
+		return "app-web", ""
+	case process == release || p.Cron[process] != "":
+		return "app-job", ""
+	}
+	return "app-worker", ""
+}
+
 // awaitRelease lets the processes that were there before a release job wait for it too.
-func (d *Draft) awaitRelease(a App, processes []process) error {
-	job := a.Name + camel(release)
-	for _, p := range processes {
-		c := d.graph().Component(a.Name + camel(p.name))
-		if p.name == release || slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == job }) {
+func (d *Draft) awaitRelease(p *program) error {
+	job := p.component(release)
+	for _, line := range p.processes {
+		c := d.graph().Component(p.component(line.name))
+		if line.name == release || slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == job }) {
 			continue
 		}
 		if err := d.apply(refactor.AddEntry(d.Model(), c, "imports", job+".process")); err != nil {
@@ -209,137 +217,39 @@ func (d *Draft) awaitRelease(a App, processes []process) error {
 	return nil
 }
 
-// writeSettings writes the source folder and the Debian packages into the recipe of an application.
-func (d *Draft) writeSettings(a App, dir string, processes []process) {
-	file := path.Join("graph", a.Name, load.RecipeFile)
-	text := d.text(file)
-	have := strings.Fields(strings.ReplaceAll(properties.Parse(text).Value(load.KeyPackages), ",", " "))
-	all := slices.Concat(have, d.debianPackages(dir, processes), a.Packages)
-	slices.Sort(all)
-	text = withKey(text, load.KeySource, dir)
-	if all = slices.Compact(all); len(all) > len(have) {
-		text = withKey(text, load.KeyPackages, strings.Join(all, ", "))
+// addServices binds the services that the user named. Without any, a new image gets those that its drivers suggest, and
+// other programs a hint.
+func (d *Draft) addServices(ctx context.Context, p *program) error {
+	needs := p.Needs
+	if needs == nil && p.description != nil {
+		for _, n := range p.description.Needs {
+			name := string(n.Service)
+			switch found := catalogue.Find(name); {
+			case found == nil:
+				d.note("%s: %s needs %s, which has no package; roboconf init runs its image", p.place(n.At), n.Driver, name)
+			case d.importsFrom(p.Name, found):
+			case p.Form == ImageForm && p.former == "":
+				needs = append(needs, catalogue.Ref{Location: name})
+				d.note("%s: %s suggests %s; --needs none leaves it out", p.place(n.At), n.Driver, name)
+			default:
+				d.note("%s: %s suggests %s; to add it: roboconf add %[3]s --for %s", p.place(n.At), n.Driver, name, p.Name)
+			}
+		}
 	}
-	d.setText(file, text)
-}
-
-// instantiateApp adds the instances of new processes: machines for the web, and one for all others.
-func (d *Draft) instantiateApp(a App, added []string) error {
-	if slices.Contains(added, web) {
-		if err := d.instantiateWeb(a); err != nil {
+	for _, need := range needs {
+		if err := d.Add(ctx, Service{Ref: need, For: []string{p.Name}}); err != nil {
 			return err
 		}
-	} else if have := len(d.instancesOf(a.Name + camel(web))); a.Count > 0 && a.Count != have {
-		return fmt.Errorf("%s has %d web processes already; change count: in its instances file", a.Name, have)
 	}
-	for _, name := range slices.Sorted(maps.Keys(a.Cron)) {
-		if !slices.Contains(added, name) {
-			return fmt.Errorf("%s is a task already; change its times in scheduler/", a.Name+camel(name))
-		}
-	}
-	others := slices.DeleteFunc(slices.Clone(added), func(name string) bool { return name == web })
-	if len(others) == 0 {
-		return nil
-	}
-	machine, err := d.appMachine(a, "work", 1)
-	for _, name := range others {
-		if err != nil {
-			return err
-		}
-		if a.Cron[name] != "" {
-			d.schedule(a, name, machine)
-		} else {
-			err = d.instantiate(machine, instanceText(a.Name+camel(name), d.freeName(machine, identifier(name)), 1))
-		}
-	}
-	return err
+	return nil
 }
 
-func (d *Draft) instantiateWeb(a App) error {
-	machine, err := d.appMachine(a, web, a.Count)
-	if err != nil {
-		return err
-	}
-	count := 1
-	if a.On != "" {
-		count = a.Count
-	}
-	text := instanceText(a.Name+camel(web), d.freeName(machine, web), count)
-	if a.Balancer != NoBalancer && d.hasBackends() { // a balancer would mix the requests of both
-		host := identifier(a.Name) + ".localhost"
-		text = strings.TrimSuffix(text, "}\n") + "\thost: " + host + ";\n}\n"
-		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s", a.Name, host)
-	}
-	return d.instantiate(machine, text)
-}
-
-// hasBackends reports whether the application has instances for a balancer.
-func (d *Draft) hasBackends() bool {
-	f := d.graph().Facet(backendFacet)
-	return f != nil && slices.ContainsFunc(d.graph().Members(f), func(c *model.Component) bool {
-		return len(d.instancesOf(c.Name)) > 0
+// importsFrom reports whether a component imports a facet that a package provides.
+func (d *Draft) importsFrom(component string, p *catalogue.Package) bool {
+	return slices.ContainsFunc(d.graph().Imports(d.graph().Component(component)), func(i model.Import) bool {
+		return slices.Contains(p.Provides(), i.Prefix)
 	})
 }
-
-// appMachine returns the path of the machine for a role, and adds it if it is missing. Of copies it returns the first.
-func (d *Draft) appMachine(a App, role string, count int) (string, error) {
-	if a.On != "" {
-		on, machine, err := d.machineAt(a.On)
-		if err != nil {
-			return "", err
-		}
-		return on, d.allow(d.graph().Component(machine.Component), []string{a.Name})
-	}
-	component, err := d.machineType([]string{a.Name})
-	if err != nil {
-		return "", err
-	}
-	name := identifier(a.Name) + "-" + role
-	if i := model.Find(d.Model().App.Instances, "/"+name); i != nil && i.Component == component {
-		return "/" + name, nil
-	}
-	before := d.instancesOf(component)
-	if err := d.instantiate("", instanceText(component, d.freeName("", name), count)); err != nil {
-		return "", err
-	}
-	after := d.instancesOf(component)
-	if at := slices.IndexFunc(after, func(path string) bool { return !slices.Contains(before, path) }); at >= 0 {
-		return after[at], nil
-	}
-	return "", fmt.Errorf("the machine %s cannot be added: %w", name, d.verify())
-}
-
-func instanceText(component, name string, count int) string {
-	text := "instance of " + component + " {\n\tname: " + name + ";\n"
-	if count > 1 {
-		text += fmt.Sprintf("\tcount: %d;\n", count)
-	}
-	return text + "}\n"
-}
-
-// schedule writes the command of a task and its job. The task has no instance in the files, because each up would run
-// that.
-func (d *Draft) schedule(a App, process, machine string) {
-	command := identifier(a.Name + "-" + process)
-	d.create(path.Join("commands", command+".commands"), strings.NewReplacer(
-		"COMPONENT", a.Name+camel(process), "NAME", d.freeName(machine, identifier(process)),
-		"MACHINE", machine).Replace(taskCommand))
-	d.create(path.Join("scheduler", command+".properties"),
-		fmt.Sprintf("job-name = %[1]s\ncommand-file-name = %[1]s\ncron = %[2]s\n", command, a.Cron[process]))
-	d.note("%s runs at %s, and with: roboconf run %s", process, a.Cron[process], command)
-}
-
-const taskCommand = `# Runs the task once. A run that failed has left its instance, with its output in roboconf logs.
-if exists MACHINE/NAME undeploy all MACHINE/NAME
-if exists MACHINE/NAME wait until MACHINE/NAME is not deployed for at most 1m
-if exists MACHINE/NAME delete MACHINE/NAME
-create COMPONENT as NAME under MACHINE
-deploy and start all MACHINE/NAME
-wait until MACHINE/NAME is deployed and started for at most 15m
-undeploy all MACHINE/NAME
-wait until MACHINE/NAME is not deployed for at most 1m
-delete MACHINE/NAME
-`
 
 // addBalancer adds a balancer, unless a component of the application imports the web processes already.
 func (d *Draft) addBalancer(ctx context.Context, name string) error {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ type Change struct {
 	Notes, Cautions []string
 
 	dir string
-	// whole are the folders that come or go as a whole: packages and copied sources.
+	// whole are the folders that come or go as a whole: packages.
 	whole []string
 }
 
@@ -35,10 +36,13 @@ type File struct {
 
 // Finish checks the application, and returns what has changed.
 func (d *Draft) Finish() (*Change, error) {
+	if err := d.updateImages(); err != nil {
+		return nil, err
+	}
 	if err := d.verify(); err != nil {
 		return nil, err
 	}
-	c := &Change{Notes: d.notes, Cautions: d.cautions, dir: d.dir, whole: slices.Clone(d.copies)}
+	c := &Change{Notes: d.notes, Cautions: d.cautions, dir: d.dir}
 	for _, p := range slices.Concat(d.before.Packages, d.Model().Packages) {
 		if d.before.Package(p.Name) == nil || d.Model().Package(p.Name) == nil {
 			c.whole = append(c.whole, p.Dir)
@@ -99,6 +103,10 @@ func (f File) diff(out *strings.Builder) {
 	}
 	if f.New == nil {
 		to = "/dev/null"
+	}
+	if path.Base(f.Name) == path.Base(generatedFile("")) { // it repeats the other files
+		fmt.Fprintf(out, "Files %s and %s differ\n", from, to)
+		return
 	}
 	before, oldForm := textfile.Decode(f.Old)
 	after, newForm := textfile.Decode(f.New)

@@ -33,7 +33,6 @@ type Draft struct {
 	loaded   *load.Result // nil after a change
 
 	notes, cautions []string
-	copies          []string // the folders that were copied from outside
 }
 
 // Open returns the draft of the application in a folder. It first undoes a change that a killed program left half done.
@@ -42,14 +41,18 @@ func Open(dir string) (*Draft, error) {
 	if err := recoverFolder(dir); err != nil {
 		return nil, err
 	}
+	return read(dir)
+}
+
+// read returns the draft of the model in a folder. It writes nothing.
+func read(dir string) (*Draft, error) {
 	d := &Draft{dir: dir, files: newFiles(os.DirFS(dir))}
 	d.before, d.problems = check.Dir(d.files, load.Options{})
 	if d.before.Recipe || !d.before.HasGraph {
-		name := "NAME"
-		if d.files.exists(procfile) {
-			name = dir
+		if HasProgram(d.files) {
+			return nil, fmt.Errorf("%s is a project without a model; run there: roboconf init", dir)
 		}
-		return nil, fmt.Errorf("%s is no application; create one with: roboconf new %s", dir, name)
+		return nil, fmt.Errorf("%s is no application; create one with: roboconf new NAME", dir)
 	}
 	if d.before.Broken || d.before.Unsettled {
 		return nil, fmt.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))

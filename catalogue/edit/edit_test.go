@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/catalogue"
-	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/rollout"
 )
 
 // project is an application, with the folders of packages beside it.
@@ -23,8 +23,16 @@ type project struct {
 
 func newProject(t *testing.T) project {
 	p := project{t, filepath.Join(t.TempDir(), "shop")}
-	if err := scaffold.Empty(p.dir); err != nil {
-		t.Fatal(err)
+	p.write(
+		"descriptor/application.properties", "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
+		"descriptor/application.rollout", rollout.Starter,
+		graphFile, "VM {\n\tinstaller: target;\n}\n",
+		"graph/VM/target.properties", "id = shop-docker\nname = Containers\nhandler = docker\n",
+	)
+	for _, name := range []string{"instances", "commands", "rules.autonomic", "probes"} {
+		if err := os.Mkdir(filepath.Join(p.dir, name), 0o755); err != nil {
+			t.Fatal(err)
+		}
 	}
 	return p
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/properties"
 )
@@ -124,6 +125,15 @@ func (d *Draft) freePorts(list string) string {
 		for _, item := range items(model.WithDockerNames(i.Data)[model.DockerPorts]) {
 			p, _ := model.ParsePublishedPort(item) // check reports a wrong one
 			used[p.Host] = true
+		}
+	}
+	for _, spec := range d.Model().Images { // any order: it is a set
+		for _, text := range spec.List(image.KeyPorts) {
+			published, _ := image.ParsePorts(text) // check reports a wrong one
+			for _, item := range published {
+				p, _ := model.ParsePublishedPort(item)
+				used[p.Host] = true
+			}
 		}
 	}
 	ports := items(list)

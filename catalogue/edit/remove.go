@@ -2,6 +2,7 @@ package edit
 
 import (
 	"fmt"
+	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -45,32 +46,55 @@ func (d *Draft) Remove(name string) error {
 	return nil
 }
 
+// processesOf returns the names of the processes that an application has now, with their components.
+func (d *Draft) processesOf(app string) iter.Seq2[string, string] {
+	components := d.graph().Components()
+	return func(yield func(process, component string) bool) {
+		for _, c := range components {
+			if v, runs := packages.ProcessOf(c); runs && c.Extends.Name == app && !yield(v.Value.Text, c.Name) {
+				return
+			}
+		}
+	}
+}
+
 // removeProcesses removes the components of an application whose lines are gone, and the workers that become tasks.
-func (d *Draft) removeProcesses(a App, processes []process) error {
-	g := d.graph()
-	for _, c := range g.Components() {
-		v, runs := packages.ProcessOf(c)
-		switch name := v.Value.Text; {
-		case !runs || c.Extends.Name != a.Name:
-			continue
-		case !slices.ContainsFunc(processes, func(p process) bool { return p.name == name }):
-			d.caution("the Procfile has no line %s any more, so %s is removed", name, c.Name)
-		case a.Cron[name] != "" && isA(g, c, "app-worker"):
-			d.caution("the worker %s is replaced by a task", c.Name)
+func (d *Draft) removeProcesses(p *program) error {
+	for name, component := range d.processesOf(p.Name) {
+		switch {
+		case !p.has(name):
+			d.caution("the Procfile has no line %s any more, so %s is removed", name, component)
+		case p.Cron[name] != "" && !d.graph().Policy(component).Job:
+			d.caution("the worker %s is replaced by a task", component)
 		default:
 			continue
 		}
-		command := identifier(a.Name + "-" + v.Value.Text)
-		if isA(g, c, "app-job") && strings.Contains(d.text(path.Join("commands", command+".commands")), c.Name) {
-			d.files.remove(path.Join("commands", command+".commands"))
-			d.files.remove(path.Join("scheduler", command+".properties"))
-			d.loaded = nil
-		}
-		if err := d.removeComponent(c.Name); err != nil {
+		if err := d.removeProcess(p.Name, name, component); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// removeProcess removes the component of a process, with its schedule.
+func (d *Draft) removeProcess(app, process, component string) error {
+	_, script, job := taskFiles(app, process)
+	if d.graph().Policy(component).Job && strings.Contains(d.text(script), component) {
+		d.files.remove(script)
+		d.files.remove(job)
+		d.loaded = nil
+		at := "/" + identifier(app) + "-work"
+		if i := model.Find(d.Model().App.Instances, at); i != nil && len(i.Children) == 0 && !d.runsTasks(at) {
+			if err := d.apply(refactor.Delete(d.Model(), at)); err != nil {
+				return err
+			}
+		}
+	}
+	if d.graph().Policy(component).Image {
+		d.files.remove(recipeOf(component))
+		d.loaded = nil
+	}
+	return d.removeComponent(component)
 }
 
 func (d *Draft) removeComponent(name string) error {
@@ -133,7 +157,12 @@ func (d *Draft) removeInstances(own []string) error {
 func (d *Draft) spare(path string, machine *model.Instance) bool {
 	process := d.graph().Component(machine.Children[0].Component)
 	return process != nil && madeFor(d.graph().Component(machine.Component), []string{process.Extends.Name}) &&
-		!slices.ContainsFunc(d.Model().App.Scripts, func(s model.Script) bool { return strings.Contains(s.Text, path+"/") })
+		!d.runsTasks(path)
+}
+
+// runsTasks reports whether a command names an instance on a machine.
+func (d *Draft) runsTasks(machine string) bool {
+	return slices.ContainsFunc(d.Model().App.Scripts, func(s model.Script) bool { return strings.Contains(s.Text, machine+"/") })
 }
 
 // madeFor reports whether a component only adds some of these children to the one that it extends.

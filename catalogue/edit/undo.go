@@ -11,7 +11,7 @@ func (c *Change) Reversed() *Change {
 	return back
 }
 
-// Folder returns the package or the copied source that comes or goes as a whole with a file; "" if there is none.
+// Folder returns the package that comes or goes as a whole with a file; "" if there is none.
 func (c *Change) Folder(f File) string {
 	if at := slices.IndexFunc(c.whole, f.in); at >= 0 {
 		return c.whole[at]

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -124,7 +125,7 @@ func addPackageCommand(s streams) *cobra.Command {
 	var service edit.Service
 	cmd := &cobra.Command{
 		Use:   "add PACKAGE... [--for COMPONENT]",
-		Short: "Add a database, a cache, a queue, or an application with a Procfile",
+		Short: "Add a database, a cache, a queue, or your own program",
 		Long: "Copies a package into packages/, and adds its server on a new machine. Each consumer gets a binding there, with its own\n" +
 			"account, in place of one on another server. It shows the change, then writes your ordinary files; it runs nothing.\n" +
 			"\n" +
@@ -165,10 +166,14 @@ func addAppCommand(s streams) *cobra.Command {
 	var o addAppOptions
 	cmd := &cobra.Command{
 		Use:   "app [NAME] [--source DIR] [--needs FACET,...]",
-		Short: "Add an application with a Procfile",
-		Long: "Adds a component for each line of a Procfile: web runs behind a balancer, release before the others, a line named in\n" +
-			"--cron at its times, any other as a worker. Processes get DATABASE_URL, CACHE_URL and AMQP_URL of what they need.\n" +
-			"NAME is that of their common component, by default that of the application. Run it again after the lines changed.",
+		Short: "Add your own program",
+		Long: "Adds a component for each process of a program: web runs behind a balancer, release before the others, a line of the\n" +
+			"Procfile named in --cron at its times, any other as a worker. Processes get variables such as DATABASE_URL for their\n" +
+			"services. NAME is that of their common component, by default that of the application. Run it again after the lines\n" +
+			"changed.\n" +
+			"\n" +
+			"If Debian's packages are enough, the source is copied to the machines, which may be hosts. Otherwise an image is built\n" +
+			"with the dependencies, as after roboconf init, and the drivers among them suggest the services.",
 		Example: "  roboconf add app Shop --source src --needs sql,cache,amqp --count 2\n" +
 			"  roboconf add app --needs mariadb --packages python3-django --cron 'report=0 6 * * *'",
 		Args: cobra.MaximumNArgs(1),
@@ -181,16 +186,19 @@ func addAppCommand(s streams) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.app.Source, "source", "",
-		"folder with the Procfile; one outside of the application is copied in (default: src, or the application)")
+	f.StringVar(&o.app.Source, "source", "", "folder of the program (default: src, or the application)")
+	f.StringVar((*string)(&o.app.Form), "form", "", "source or image (default: the one that it has, else one that works)")
+	f.StringVar(&o.app.Start, "start", "", "command of the web process of an image, if it is not found")
+	f.StringVar(&o.app.Program, "app", "", "which one of several programs of the source runs")
 	f.StringSliceVar(&o.needs, "needs", nil,
-		"facets or packages that it gets a binding of: sql, cache, amqp, mqtt, ldap, mariadb, ...")
+		"facets or packages that it gets a binding of: sql, cache, amqp, mqtt, ldap, mariadb, ..., or none")
 	f.StringSliceVar(&o.app.Packages, "packages", nil, "Debian packages, besides those of an Aptfile and the language")
 	f.IntVar(&o.app.Count, "count", 0, "number of web processes (default 1)")
 	f.StringArrayVar(&o.cron, "cron", nil, "NAME=EXPRESSION: run this line at these times, instead of always")
 	f.StringVar(&o.app.Balancer, "balancer", "", "haproxy, nginx or none (default: the one of the application, else haproxy)")
 	f.StringVar(&o.app.On, "on", "", "path of a machine for all processes, instead of new ones")
-	completeWords(cmd, "needs", "sql", "cache", "amqp", "mqtt", "ldap")
+	completeWords(cmd, "needs", "sql", "cache", "amqp", "mqtt", "ldap", "none")
+	completeWords(cmd, "form", string(edit.SourceForm), string(edit.ImageForm))
 	completeWords(cmd, "balancer", "haproxy", "nginx", edit.NoBalancer)
 	o.flags(cmd)
 	return cmd
@@ -198,7 +206,11 @@ func addAppCommand(s streams) *cobra.Command {
 
 func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	a := o.app
-	if a.Needs, err = parseRefs(o.needs, d.Dir()); err != nil {
+	if slices.Contains(o.needs, "none") {
+		if a.Needs = []catalogue.Ref{}; len(o.needs) > 1 {
+			return errors.New("--needs none stands alone; leave it out to name services")
+		}
+	} else if a.Needs, err = parseRefs(o.needs, d.Dir()); err != nil {
 		return err
 	}
 	a.Cron = map[string]string{}
@@ -217,11 +229,20 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	return d.AddApp(ctx, a)
 }
 
+// tellIfAppOutdated is tellIfOutdated for the images that add app wrote.
+func tellIfAppOutdated(ctx context.Context, s streams, model string) string {
+	line := edit.Outdated(ctx, model)
+	if line != "" {
+		s.say("%s", line)
+	}
+	return line
+}
+
 // onlyProcfile returns an error with the next steps if a folder has a Procfile, and no model yet.
 func onlyProcfile(dir string) error {
 	_, procfile := os.Stat(filepath.Join(dir, packages.Procfile))
 	if _, graph := os.Stat(filepath.Join(dir, "graph")); procfile != nil || graph == nil {
 		return nil
 	}
-	return fmt.Errorf("%s has a Procfile, but is no application yet; run there: roboconf new . && roboconf add app", dir)
+	return fmt.Errorf("%s has a Procfile, but is no application yet; run there: roboconf init", dir)
 }

@@ -232,6 +232,11 @@ func tellIfOutdated(ctx context.Context, s streams, model string) string {
 	if file := lacksModel(model); file != "" {
 		s.say("this project has no model yet; create it from its %s with: %s", file, initLine(model))
 	}
+	return cmp.Or(tellIfInitOutdated(ctx, s, model), tellIfAppOutdated(ctx, s, model))
+}
+
+// tellIfInitOutdated is tellIfOutdated for what init wrote.
+func tellIfInitOutdated(ctx context.Context, s streams, model string) string {
 	line := scaffold.Outdated(ctx, model, os.LookupEnv)
 	if line != "" {
 		line += "; update the model with: " + initLine(workspace.RootOf(model))
@@ -242,11 +247,12 @@ func tellIfOutdated(ctx context.Context, s streams, model string) string {
 
 // offerUpdate is tellIfOutdated, and asks whether to update the model.
 func offerUpdate(ctx context.Context, s streams, model string) (outdated string, err error) {
-	if outdated = tellIfOutdated(ctx, s, model); outdated == "" {
-		return "", nil
+	added := tellIfAppOutdated(ctx, s, model)
+	if outdated = tellIfInitOutdated(ctx, s, model); outdated == "" {
+		return added, nil
 	}
 	if done, err := askInit(ctx, s, workspace.RootOf(model), "Update it now"); err != nil || done {
-		return "", err
+		return added, err
 	}
 	return outdated, nil
 }

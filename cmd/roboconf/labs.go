@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/model"
@@ -110,6 +111,9 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	in.Build = func(ctx context.Context, progress func(string)) error {
 		if reason := scaffold.Outdated(ctx, d.Source, os.LookupEnv); reason != "" {
 			return errors.New(reason + "; ^K I updates the model")
+		}
+		if reason := edit.Outdated(ctx, d.Source); reason != "" {
+			return errors.New(reason)
 		}
 		return buildStep{dir: d.Source, environment: d.Environment, choices: q.Choices, progress: progress}.runSaved(ctx)
 	}

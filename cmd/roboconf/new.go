@@ -26,8 +26,8 @@ func newCommand(s streams) *cobra.Command {
 		Long: "Creates the folder NAME with a complete application: one server on one machine, a copy of a sample, or a\n" +
 			"converted Compose file, as roboconf init converts it. What could not be converted is listed, here and in the\n" +
 			"README of the application. The application is named after the folder.\n" +
-			"In a folder that has a Compose file or a Dockerfile, it does what roboconf init does. In one that has a\n" +
-			"Procfile, it adds an empty model beside your files.",
+			"In the folder of a project, it does what roboconf init does. If that has a Procfile, but no Compose file and\n" +
+			"no Dockerfile, it adds an empty model beside your files, for roboconf add app.",
 		Example: "  roboconf new shop\n  roboconf new .\n  roboconf new shop --from lamp\n  roboconf new shop --from-compose compose.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -61,7 +61,7 @@ func (o newOptions) meansInit(cmd *cobra.Command, dir string) bool {
 		return false
 	}
 	if len(o.compose) == 0 {
-		return compose.Find(dir) != ""
+		return compose.Find(dir) != "" || scaffold.Find(dir) != "" && !hasProcfile(dir)
 	}
 	root, err := filepath.Abs(dir)
 	file, fileErr := filepath.Abs(o.compose[0])
@@ -86,8 +86,8 @@ func createEmpty(s streams, dir string) error {
 		return translate(s, dir, err)
 	}
 	next := "roboconf add postgresql"
-	if hasProcfile(dir) {
-		next = "roboconf add app --needs sql"
+	if hasProcfile(dir) || scaffold.Find(dir) != "" {
+		next = "roboconf add app"
 	}
 	if filepath.Clean(dir) != "." {
 		next = "cd " + shellword.File(dir) + " && " + next

@@ -28,6 +28,9 @@ const (
 		github.com/docker/go-units github.com/go-viper/mapstructure/v2 github.com/mattn/go-shellwords
 		github.com/opencontainers/go-digest github.com/santhosh-tekuri/jsonschema/v6 github.com/sirupsen/logrus
 		github.com/xhit/go-str2duration/v2 go.yaml.in/yaml/v4 golang.org/x/sync golang.org/x/sys golang.org/x/text `
+	conversion = yaml + `
+		editor/compose editor/detect/... editor/merge internal/gitfiles internal/javaprops
+		github.com/Masterminds/semver/v3 github.com/pelletier/go-toml/v2 golang.org/x/mod `
 	engine = `
 		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
@@ -79,7 +82,9 @@ type importRule struct{ pkg, why, reach string }
 var mayReach = []importRule{
 	{"catalogue/...", "commands and the terminal share it, so it knows only files", language + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
-	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + yaml + `
+	{"catalogue/edit", "commands and the terminal share it, so it knows only files", language + conversion + `
+		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
+	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + conversion + `
 		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
 		editor/workspace internal/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `

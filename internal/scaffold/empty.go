@@ -49,7 +49,8 @@ func createEmpty(dir, name string) error {
 func addEmpty(dir string) error {
 	for _, name := range append([]string{"scheduler"}, folders...) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("it has %s already, a name that the model needs; create the application beside it", name)
+			return fmt.Errorf("it has %s already, a name that the model needs; "+
+				"roboconf init keeps the model in a folder of its own", name)
 		}
 	}
 	tmp, err := os.MkdirTemp(dir, ".roboconf-new-*")

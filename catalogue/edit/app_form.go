@@ -1,0 +1,141 @@
+package edit
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/model/properties"
+)
+
+// Form says how a program gets onto its machines.
+type Form string
+
+const (
+	// SourceForm copies the source, and runs its Procfile with Debian's packages. It works on any machine.
+	SourceForm Form = "source"
+	// ImageForm builds an image with the dependencies of the program. It needs containers.
+	ImageForm Form = "image"
+)
+
+// basis returns the property that the common component of the processes has in a form.
+func (f Form) basis() (property, value string) {
+	if f == ImageForm {
+		return "installer", "script"
+	}
+	return "extends", "App"
+}
+
+// formOf returns the form of a component that AddApp has declared; "" for any other.
+func (d *Draft) formOf(name string) Form {
+	switch c := d.graph().Component(name); {
+	case c != nil && c.Extends.Name == "App":
+		return SourceForm
+	case c != nil && d.files.exists(generatedFile(name)):
+		return ImageForm
+	}
+	return ""
+}
+
+// library matches the Debian packages of the libraries of a language, by the naming policies of its maintainers, and
+// those of a compiler. Any other line of an Aptfile leaves the dependencies of a program missing.
+var library = regexp.MustCompile(`^(python3|node|ruby|php[\d.]*)-|^lib.*-(java|perl)$|^(golang|rails|gunicorn|uvicorn|celery)`)
+
+// supplied reports whether the user provides the dependencies of a program in the source form.
+func (p *program) supplied() bool {
+	return len(p.Packages) > 0 || p.buildScript() != "" || slices.ContainsFunc(p.aptPackages(), library.MatchString)
+}
+
+// lacksDependencies reports whether the source of a program does not run with the Debian packages that it suggests.
+func (p *program) lacksDependencies() bool {
+	if p.description == nil {
+		return false
+	}
+	needsRuntime := len(p.description.Stages[0].Fallback) > 0
+	return p.description.Installs || needsRuntime && len(p.runtimePackages())+len(p.aptPackages()) == 0
+}
+
+// chooseForm returns the form that the user chose or that the application has. Otherwise it is the source form where
+// that works, because it runs on hosts too.
+func (p *program) chooseForm() Form {
+	switch {
+	case p.Form != "" || p.former != "":
+		return cmp.Or(p.Form, p.former)
+	case len(p.Packages) > 0:
+		return SourceForm
+	case !p.hasFile(procfile) || p.Start != "" || p.Program != "":
+		return ImageForm
+	case p.supplied():
+		return SourceForm
+	case p.lacksDependencies() || p.failure != nil || p.description == nil && p.dockerfile != "":
+		return ImageForm
+	}
+	return SourceForm
+}
+
+// checkForm refuses the options that the form of a program lacks.
+func (p *program) checkForm() error {
+	switch {
+	case p.Form != SourceForm && p.Form != ImageForm:
+		return fmt.Errorf("there is no form %s; choose %s or %s", p.Form, SourceForm, ImageForm)
+	case p.Form == ImageForm && len(p.Packages) > 0:
+		return errors.New("an image gets Debian packages from its Dockerfile; list them in an Aptfile, or use --form source")
+	case p.Form == SourceForm && p.Start+p.Program != "":
+		return errors.New("the source form runs the lines of its Procfile; write the command there, or use --form image")
+	}
+	return nil
+}
+
+// noteForm says what the form of a program means, and how to get the other one.
+func (d *Draft) noteForm(p *program) {
+	switch {
+	case p.Form == ImageForm && p.former != ImageForm:
+		d.note("%s is built as an image, so it needs containers. For hosts and clouds, name its libraries in an Aptfile, "+
+			"and run: roboconf add app %[1]s --form source", p.Name)
+	case p.Form == SourceForm && p.lacksDependencies() && !p.supplied() &&
+		!slices.ContainsFunc(d.declaredPackages(p.Name), func(name string) bool {
+			return !slices.Contains(p.runtimePackages(), name) && library.MatchString(name)
+		}):
+		d.note("nothing installs what %s needs: name Debian packages with --packages, or build an image with: "+
+			"roboconf add app %s --form image", path.Join(p.Source, p.project.Manifest), p.Name)
+	}
+}
+
+// leaveForm removes the processes of an application that gets another form. The program keeps their number and their
+// schedules, and the application its bindings.
+func (d *Draft) leaveForm(p *program) error {
+	if p.former == "" || p.former == p.Form {
+		return nil
+	}
+	d.caution("%s gets the form %s: its processes and their machines are written anew, without your edits and "+
+		"without the files that they have written", p.Name, p.Form)
+	if p.has(web) {
+		p.Count = cmp.Or(p.Count, len(d.instancesOf(p.component(web))))
+	}
+	for name, component := range d.processesOf(p.Name) {
+		_, _, job := taskFiles(p.Name, name)
+		if times := properties.Parse(d.text(job)).Value("cron"); times != "" && p.has(name) {
+			p.Cron[name] = cmp.Or(p.Cron[name], times)
+		}
+		if err := d.removeProcess(p.Name, name, component); err != nil {
+			return err
+		}
+	}
+	for _, file := range []string{recipeOf(p.Name), dockerfileOf(p.Name), generatedFile(p.Name)} {
+		d.files.remove(file)
+	}
+	d.loaded = nil
+	if err := d.removeChildren([]string{p.Name}); err != nil {
+		return err
+	}
+	property, value := p.Form.basis()
+	err := d.apply(refactor.AddEntry(d.Model(), d.graph().Component(p.Name), property, value))
+	if property, value = p.former.basis(); err == nil {
+		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(p.Name), property, []string{value}))
+	}
+	return err
+}

@@ -1,0 +1,192 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/all"
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/properties"
+)
+
+// dockerfileOf returns the name of the generated Dockerfile of an application.
+func dockerfileOf(app string) string { return path.Join("graph", app, "Dockerfile") }
+
+// convert computes the Dockerfile and the recipes of a program as roboconf init does, and adapts them to the application.
+func (d *Draft) convert(ctx context.Context, p *program) error {
+	described, err := p.forImage()
+	if err != nil {
+		return err
+	}
+	from := compose.Source{
+		Root: p.dir, Model: filepath.Join(p.model, "graph", p.Name),
+		Describe: func(string) (*compose.Program, error) { return described, nil },
+	}
+	if p.dockerfile != "" {
+		from.Files = []string{p.dockerfile}
+	}
+	app, err := compose.ReadFrom(ctx, from, p.Name)
+	if err != nil {
+		return err
+	}
+	texts := map[string]string{}
+	for _, f := range app.Files {
+		texts[f.Name] = f.Text
+	}
+	p.generated = generated{
+		Format: generatedFormat, Source: p.Source, Start: p.Start, Program: p.Program, Dockerfile: lines(texts["Dockerfile"]),
+		Recipes: map[string][]string{}, Services: p.services(),
+	}
+	p.processes = nil
+	for _, s := range app.Services {
+		p.processes = append(p.processes, process{name: s.Name})
+		if s.Copies == 0 {
+			p.manual = append(p.manual, s.Name)
+		}
+		p.generated.Recipes[s.Name] = lines(p.adapt(texts[recipeOf(s.Component)], s, app))
+	}
+	d.note("%s: %s", cmp.Or(app.Language, path.Join(p.Source, app.Sources[0])), strings.Join(p.names(), ", "))
+	d.noteFindings(p, app)
+	return nil
+}
+
+// forImage returns the description that an image is made from. It has no services, because AddApp binds them itself.
+func (p *program) forImage() (*compose.Program, error) {
+	_, noStart := errors.AsType[*detect.NoStartError](p.failure)
+	switch {
+	case p.dockerfile != "" && p.Start+p.Program != "":
+		return nil, fmt.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself", p.dockerfile)
+	case p.dockerfile != "":
+		p.project = detect.NewProject(p.fsys, p.project.Files, detect.Choices{})
+		p.description = detect.Services(all.Languages(), p.project)
+	case noStart:
+		return nil, fmt.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.failure)
+	case p.failure != nil && p.Source != ".":
+		return nil, fmt.Errorf("in %s: %w", p.Source, p.failure)
+	case p.failure != nil:
+		return nil, p.failure
+	case p.description == nil && p.processes == nil:
+		return nil, fmt.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
+	case p.description == nil:
+		return nil, fmt.Errorf("%s has no program in a known language; write a Dockerfile there, or use --form source", p.Source)
+	}
+	own := *p.description
+	own.Needs = nil
+	for _, name := range slices.Sorted(maps.Keys(own.Env)) {
+		if strings.HasPrefix(own.Env[name], detect.Secret) {
+			// Each instance gets its own random value, so all take that of the release, which has only one.
+			p.secrets, own.Release = append(p.secrets, name), cmp.Or(own.Release, "true")
+		}
+	}
+	return &compose.Program{Description: &own, Project: p.project, Dockerfile: p.dockerfile}, nil
+}
+
+// services returns the variables that the program reads for each built-in package.
+func (p *program) services() map[detect.Service]map[string]string {
+	variables := map[detect.Service]map[string]string{}
+	for _, builtin := range catalogue.Builtin() {
+		if s, err := detect.ServiceNamed(builtin.Name); err == nil {
+			variables[s] = p.description.Bindings(p.project, s)
+		}
+	}
+	return variables
+}
+
+// adapt returns the recipe of a process with the paths and names of the application. It publishes no port, because that
+// is the part of the balancer.
+func (p *program) adapt(text string, s compose.Service, app *compose.Application) string {
+	dir, _ := filepath.Rel(p.root(), p.dir) // both are absolute
+	dir = strings.ReplaceAll(filepath.ToSlash(dir), "$", "$$")
+	text = withKey(withoutKeys(text, image.KeyPorts, image.KeyAliases, image.KeyHostname), image.KeyBuild, dir)
+	text = withKey(text, image.KeyEnvFiles, image.Optional+path.Join(dir, ".env"))
+	if p.dockerfile != "" && p.root() == p.model && below(p.model, p.dir) {
+		text = withKey(text, image.KeyBuildFiles, image.FilesProject)
+	}
+	if len(p.description.Data) > 0 {
+		text = withKey(text, image.KeyVolumes, identifier(p.Name)+"-data:"+detect.DataDir)
+	}
+	if p.Cron[s.Name] != "" || slices.Contains(p.tasks, s.Name) {
+		text = withKey(withoutKeys(text, load.KeyRestart), load.KeyJob, "true")
+	}
+	if s.Name == web && len(s.Ports) > 0 {
+		items, _ := image.ParsePorts(s.Ports[0]) // the conversion has checked it
+		published, _ := model.ParsePublishedPort(items[0])
+		p.port = published.Machine
+		text = withKey(text, image.KeyWeb, strconv.Itoa(int(p.port)))
+	}
+	for _, other := range app.Services {
+		variable := strings.ReplaceAll(p.component(other.Name), "-", "_")
+		text = strings.ReplaceAll(text, "{{"+other.Component+"_0_", "{{"+variable+"_0_")
+	}
+	return text
+}
+
+// withoutKeys returns the text of a properties file without some keys.
+func withoutKeys(text string, keys ...string) string {
+	f := properties.Parse(text)
+	for _, e := range slices.Backward(f.Entries) {
+		if line := f.LineOf(e); slices.Contains(keys, e.Key) {
+			text = text[:line.Start] + text[line.End:]
+		}
+	}
+	return text
+}
+
+// noteFindings tells the user what the conversion has assumed, and what the user must do.
+func (d *Draft) noteFindings(p *program, app *compose.Application) {
+	commands := strings.NewReplacer("roboconf init --app", "roboconf add app "+p.Name+" --app",
+		"roboconf init --start", "roboconf add app "+p.Name+" --start",
+		"roboconf init --needs", "roboconf add app "+p.Name+" --needs")
+	for _, n := range app.Notes {
+		switch {
+		case n.Fate == compose.Kept || n.Fate == compose.Idle || n.Key != "":
+		case n.At.File == "":
+			d.note("%s", commands.Replace(n.Text))
+		default:
+			d.note("%s: %s", p.place(detect.Place(n.At)), commands.Replace(n.Text))
+		}
+	}
+	if !below(gitfiles.WorkTree(p.root()), p.dir) {
+		d.note("%s is outside of the project, so the first run needs: roboconf up --trust", p.Source)
+	}
+}
+
+// writeImage writes the Dockerfile and the recipes of a program, and lets its processes share their secrets.
+func (d *Draft) writeImage(p *program) error {
+	if err := d.update(p.Name, p.generated); err != nil {
+		return err
+	}
+	for _, secret := range p.secrets {
+		for _, line := range p.processes {
+			c := d.graph().Component(p.component(line.name))
+			property, entry := "imports", p.component(release)+"."+secret
+			has := slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Full() == entry })
+			if line.name == release {
+				property, entry = "exports", "random[secret] "+secret
+				has = slices.ContainsFunc(c.Exports, func(v model.Variable) bool { return strings.HasSuffix("."+v.Name, "."+secret) })
+			}
+			if has {
+				continue
+			}
+			if err := d.apply(refactor.AddEntry(d.Model(), c, property, entry)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

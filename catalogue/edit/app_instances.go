@@ -1,0 +1,179 @@
+package edit
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+)
+
+// instantiateApp adds the instances of new processes, and the schedules of new tasks.
+func (d *Draft) instantiateApp(p *program, added []string) error {
+	if slices.Contains(added, web) {
+		if err := d.instantiateWeb(p); err != nil {
+			return err
+		}
+	} else if have := len(d.instancesOf(p.component(web))); p.Count > 0 && p.Count != have {
+		return fmt.Errorf("%s has %d web processes already; change count: in its instances file", p.Name, have)
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Cron)) {
+		if !slices.Contains(added, name) {
+			return fmt.Errorf("%s is a task already; change its times in scheduler/", p.component(name))
+		}
+	}
+	for _, name := range added {
+		var err error
+		switch {
+		case p.Cron[name] != "":
+			err = d.schedule(p, name)
+		case slices.Contains(p.manual, name):
+			_, err = d.machineType([]string{p.component(name)})
+		case name != web:
+			var machine string
+			if machine, err = d.appMachine(p, name, 1); err == nil {
+				err = d.instantiate(machine, instanceText(p.component(name), d.freeName(machine, identifier(name)), 1))
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *Draft) instantiateWeb(p *program) error {
+	machine, err := d.appMachine(p, web, p.Count)
+	if err != nil {
+		return err
+	}
+	count := 1
+	if p.On != "" {
+		count = p.Count
+	}
+	text := instanceText(p.component(web), d.freeName(machine, web), count)
+	if p.Balancer != NoBalancer && d.hasBackends() { // a balancer would mix the requests of both
+		host := identifier(p.Name) + ".localhost"
+		text = strings.TrimSuffix(text, "}\n") + "\thost: " + host + ";\n}\n"
+		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s", p.Name, host)
+	}
+	return d.instantiate(machine, text)
+}
+
+// hasBackends reports whether the application has instances for a balancer.
+func (d *Draft) hasBackends() bool {
+	f := d.graph().Facet(backendFacet)
+	return f != nil && slices.ContainsFunc(d.graph().Members(f), func(c *model.Component) bool {
+		return len(d.instancesOf(c.Name)) > 0
+	})
+}
+
+// appMachine returns the path of the machine for a process, and adds it if it is missing. Of copies it returns the
+// first. In the source form, all but the web processes share one.
+func (d *Draft) appMachine(p *program, process string, count int) (string, error) {
+	holds := p.Name
+	if p.Form == ImageForm {
+		holds = p.component(process)
+	} else if process != web {
+		process = "work"
+	}
+	if p.On != "" {
+		return d.chosenMachine(p, holds)
+	}
+	component, err := d.machineType([]string{holds})
+	if err != nil {
+		return "", err
+	}
+	name := identifier(p.Name + "-" + process)
+	if i := model.Find(d.Model().App.Instances, "/"+name); i != nil && i.Component == component {
+		return "/" + name, nil
+	}
+	before := d.instancesOf(component)
+	if err := d.instantiate("", instanceText(component, d.freeName("", name), count)); err != nil {
+		return "", err
+	}
+	after := d.instancesOf(component)
+	if at := slices.IndexFunc(after, func(path string) bool { return !slices.Contains(before, path) }); at >= 0 {
+		return after[at], nil
+	}
+	return "", fmt.Errorf("the machine %s cannot be added: %w", name, d.verify())
+}
+
+// chosenMachine returns the path of App.On, and lets it hold a component.
+func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
+	on, machine, err := d.machineAt(p.On)
+	if err != nil {
+		return "", err
+	}
+	g := d.graph()
+	other := slices.IndexFunc(machine.Children, func(i *model.Instance) bool {
+		return !isA(g, g.Component(i.Component), p.Name)
+	})
+	switch {
+	case p.Form != ImageForm:
+	case other >= 0:
+		return "", fmt.Errorf("%s has %s, and each new image of %s would replace that machine; leave out --on, "+
+			"or use --form source", on, machine.Children[other].Component, p.Name)
+	case p.Count > 1:
+		return "", errors.New("the web processes of an image have one port, so they cannot share a machine; " +
+			"leave out --on or --count, or use --form source")
+	}
+	return on, d.allow(g.Component(machine.Component), []string{holds})
+}
+
+func instanceText(component, name string, count int) string {
+	text := "instance of " + component + " {\n\tname: " + name + ";\n"
+	if count > 1 {
+		text += fmt.Sprintf("\tcount: %d;\n", count)
+	}
+	return text + "}\n"
+}
+
+// taskFiles returns the name of the command of a task, its file, and the file of its schedule.
+func taskFiles(app, process string) (command, script, job string) {
+	command = identifier(app + "-" + process)
+	return command, path.Join("commands", command+".commands"), path.Join("scheduler", command+".properties")
+}
+
+// schedule writes the command of a task and its job. The task has no instance in the files, because each up would run
+// that. An image gets a machine for each run, because a container has nothing to do without its program.
+func (d *Draft) schedule(p *program, process string) error {
+	command, script, job := taskFiles(p.Name, process)
+	name := identifier(process)
+	var machine, created, create string
+	if p.Form == ImageForm {
+		component, err := d.machineType([]string{p.component(process)})
+		if err != nil {
+			return err
+		}
+		machine = "/" + d.freeName("", command)
+		created, create = machine, "create "+component+" as "+machine[1:]+"\n"
+	} else {
+		var err error
+		if machine, err = d.appMachine(p, process, 1); err != nil {
+			return err
+		}
+		name = d.freeName(machine, name)
+		created = machine + "/" + name
+	}
+	create += "create " + p.component(process) + " as " + name + " under " + machine
+	d.create(script, strings.NewReplacer("PATH", created, "CREATE", create, "TASK", machine+"/"+name).Replace(taskCommand))
+	d.create(job, fmt.Sprintf("job-name = %[1]s\ncommand-file-name = %[1]s\ncron = %[2]s\n", command, p.Cron[process]))
+	d.note("%s runs at %s, and with: roboconf run %s", process, p.Cron[process], command)
+	return nil
+}
+
+const taskCommand = `# Runs the task once. A run that failed has left its instance, with its output in roboconf logs.
+if exists PATH undeploy all PATH
+if exists PATH wait until PATH is not deployed for at most 1m
+if exists PATH delete PATH
+CREATE
+deploy and start all PATH
+wait until TASK is deployed and started for at most 15m
+undeploy all PATH
+wait until PATH is not deployed for at most 1m
+delete PATH
+`

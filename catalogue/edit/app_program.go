@@ -1,0 +1,267 @@
+package edit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/all"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model/cron"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// program is an App with what its files say. Its Source is clean and has slashes, and its Form is set.
+type program struct {
+	App
+	// former is the form that it had before; "" if it is new.
+	former Form
+	// tasks are its processes that have a schedule already.
+	tasks []string
+	// model and dir are the folders of the application and of the source, absolute and without links.
+	model, dir string
+	fsys       fs.FS
+	dockerfile string // its own one, as an absolute path; "" for none
+
+	project *detect.Project
+	// description is nil if no language recognises it, or after the failure.
+	description *detect.Description
+	failure     error
+	processes   []process
+
+	// These are for the image form: the processes without an instance, the port of the web process, the variables whose
+	// values are random, and the files to write.
+	manual    []string
+	port      uint16
+	secrets   []string
+	generated generated
+}
+
+func (p *program) component(process string) string { return p.Name + camel(process) }
+
+func (p *program) has(name string) bool {
+	return slices.ContainsFunc(p.processes, func(line process) bool { return line.name == name })
+}
+
+func (p *program) hasFile(name string) bool {
+	info, err := fs.Stat(p.fsys, name)
+	return err == nil && !info.IsDir()
+}
+
+func (p *program) text(name string) string {
+	text, _, _ := textfile.Read(p.fsys, name) // a missing file has no text
+	return text
+}
+
+// place returns a line of the source as it is named from the application.
+func (p *program) place(at detect.Place) string {
+	at.File = path.Join(p.Source, at.File)
+	return at.String()
+}
+
+// readProgram reads the source of an application, and chooses its form.
+func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) {
+	p = &program{App: a, former: d.formOf(a.Name)}
+	p.Cron = map[string]string{}
+	maps.Copy(p.Cron, a.Cron)
+	for name, component := range d.processesOf(p.Name) {
+		if name != release && d.graph().Policy(component).Job {
+			p.tasks = append(p.tasks, name)
+		}
+	}
+	if err := d.findSource(p); err != nil {
+		return nil, err
+	}
+	if p.former == ImageForm && p.Form != SourceForm {
+		last, err := readGenerated(d.files, p.Name)
+		if err != nil {
+			return nil, err
+		}
+		p.Start, p.Program = cmp.Or(p.Start, last.Start), cmp.Or(p.Program, last.Program)
+	}
+	if p.hasFile(procfile) {
+		p.processes, err = readProcfile(p.fsys, p.Source)
+	} else {
+		err = misnamedProcfile(p.fsys, p.Source)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.describe(ctx, p)
+	p.Form = p.chooseForm()
+	if err := p.checkForm(); err != nil {
+		return nil, err
+	}
+	switch {
+	case p.Form == ImageForm:
+		err = d.convert(ctx, p)
+	case p.processes == nil:
+		err = fmt.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
+	default:
+		d.note("%s: %s", path.Join(p.Source, procfile), strings.Join(p.names(), ", "))
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.noteForm(p)
+	if p.former == "" && (p.Form == SourceForm || p.dockerfile == "") {
+		d.ignoreLocal(p)
+	}
+	return p, nil
+}
+
+func (p *program) names() (names []string) {
+	for _, line := range p.processes {
+		names = append(names, line.name)
+	}
+	return names
+}
+
+// describe recognises the language of a program.
+func (d *Draft) describe(ctx context.Context, p *program) {
+	var without []string
+	if inner, err := filepath.Rel(p.dir, p.model); err == nil && inner != "." && filepath.IsLocal(inner) {
+		without = append(without, filepath.ToSlash(inner))
+	}
+	files, err := gitfiles.Query{Dir: p.dir, Without: without}.Files(ctx)
+	var names []string
+	for _, f := range files {
+		if p.dir != p.model || !d.before.Owns(f.Name) {
+			names = append(names, f.Name)
+		}
+	}
+	p.project = detect.NewProject(p.fsys, names, detect.Choices{Start: p.Start, App: p.Program})
+	if err == nil {
+		p.description, err = detect.Describe(all.Languages(), p.project)
+	}
+	if err != nil {
+		p.description = nil
+	}
+	if !errors.Is(err, detect.ErrNoProgram) {
+		p.failure = err
+	}
+}
+
+// checkOptions refuses the options for processes that a program lacks.
+func (p *program) checkOptions() error {
+	file := path.Join(p.Source, procfile)
+	tasks := slices.DeleteFunc(p.names(), func(name string) bool { return name == web || name == release })
+	for _, name := range slices.Sorted(maps.Keys(p.Cron)) {
+		if !slices.Contains(tasks, name) {
+			return fmt.Errorf("%s has no task %s that could run at certain times%s", file, name, choices(name, tasks))
+		}
+		if _, err := cron.Parse(p.Cron[name], ""); err != nil {
+			return fmt.Errorf("the times of %s: %w", name, err)
+		}
+	}
+	if p.Count > 1 && !p.has(web) {
+		return fmt.Errorf("the count is that of web processes, and %s has no line web", file)
+	}
+	return nil
+}
+
+// findSource sets the folder of a program: the one that the user named, else the one that it has, else a usual one.
+func (d *Draft) findSource(p *program) (err error) {
+	if p.model, err = resolved(d.dir); err != nil {
+		return err
+	}
+	from := filepath.FromSlash(cmp.Or(p.Source, d.Sources()[p.Name], d.UsualSource()))
+	if from == "" {
+		return errors.New("the application has no Procfile and no program, also not in src; name its folder with --source")
+	}
+	if !filepath.IsAbs(from) {
+		from = filepath.Join(p.model, from)
+	}
+	info, err := os.Stat(from)
+	if err != nil {
+		return fmt.Errorf("there is no folder %s", from)
+	} else if !info.IsDir() { // such as its Procfile
+		from = filepath.Dir(from)
+	}
+	if p.dir, err = resolved(from); err != nil {
+		return err
+	}
+	inside, err := filepath.Rel(p.model, p.dir)
+	if err != nil {
+		return err
+	}
+	p.Source, p.fsys = filepath.ToSlash(inside), os.DirFS(p.dir)
+	if first, _, _ := strings.Cut(p.Source, "/"); load.OutsideSource(first) {
+		return fmt.Errorf("%s belongs to the model; move the source to a folder of its own, such as src", first)
+	}
+	if name := compose.FindDockerfile(p.dir); name != "" {
+		p.dockerfile = filepath.Join(p.dir, name)
+	}
+	return nil
+}
+
+// UsualSource returns the folder of the program of an application; "" if there is none. Beside a manifest, a folder src
+// is only a part of the program, unless it has the Procfile. A model of roboconf init has none.
+func (d *Draft) UsualSource() string {
+	in := func(dir string) fs.FS { return os.DirFS(filepath.Join(d.dir, dir)) }
+	for _, dir := range []string{"src", "."} {
+		if _, err := fs.Stat(in(dir), procfile); err == nil {
+			return dir
+		}
+	}
+	for _, weak := range []bool{false, true} {
+		for _, dir := range []string{".", "src"} {
+			if filepath.Base(d.dir) != image.ModelFolder && hasManifest(in(dir), weak) {
+				return dir
+			}
+		}
+	}
+	return ""
+}
+
+// root returns the folder at which the paths of images start.
+func (p *program) root() string {
+	if filepath.Base(p.model) == image.ModelFolder {
+		return filepath.Dir(p.model)
+	}
+	return p.model
+}
+
+// HasProgram reports whether a folder has a Procfile, a Dockerfile or the manifest of a language.
+func HasProgram(fsys fs.FS) bool { return hasManifest(fsys, false) }
+
+// hasManifest is HasProgram. With weak, source files count too.
+func hasManifest(fsys fs.FS, weak bool) bool {
+	var p detect.Project
+	entries, _ := fs.ReadDir(fsys, ".") // a folder that cannot be read has none
+	for _, e := range entries {
+		if !e.IsDir() {
+			p.Files = append(p.Files, e.Name())
+		}
+	}
+	return p.First(procfile, "Dockerfile", "Containerfile") != "" ||
+		slices.ContainsFunc(all.Languages(), func(l detect.Language) bool {
+			return (weak || !l.Weak) && len(p.Glob(l.Manifests...)) > 0
+		})
+}
+
+func resolved(dir string) (string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(dir)
+}
+
+// below reports whether a path is a folder, or inside of it.
+func below(dir, name string) bool {
+	inner, err := filepath.Rel(dir, name)
+	return err == nil && filepath.IsLocal(inner)
+}

@@ -1,0 +1,111 @@
+package edit
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// writeSettings writes the source folder and the Debian packages into the recipe of an application.
+func (d *Draft) writeSettings(p *program) {
+	file := recipeOf(p.Name)
+	text := withKey(d.text(file), load.KeySource, p.Source)
+	if p.former != SourceForm {
+		text = withKey(text, load.KeySourceFiles, load.GitFiles)
+	}
+	have := d.declaredPackages(p.Name)
+	all := slices.Concat(have, p.runtimePackages(), p.aptPackages(), p.Packages)
+	slices.Sort(all)
+	if all = slices.Compact(all); len(all) > len(have) {
+		text = withKey(text, load.KeyPackages, strings.Join(all, ", "))
+	}
+	d.setText(file, text)
+}
+
+// declaredPackages returns the Debian packages in the own recipe of a component.
+func (d *Draft) declaredPackages(component string) []string {
+	f := properties.Parse(d.text(recipeOf(component)))
+	return strings.Fields(strings.ReplaceAll(f.Value(load.KeyPackages), ",", " "))
+}
+
+// runtimes are the Debian packages for a source folder that has one of these files, or a command with this word.
+var runtimes = []struct{ files, words, packages string }{
+	{"requirements.txt pyproject.toml manage.py", "python3", "python3"},
+	{"", "python", "python3 python-is-python3"},
+	{"", "venv", "python3-venv"},
+	{"", "gunicorn", "gunicorn"},
+	{"", "uvicorn", "uvicorn"},
+	{"", "flask", "python3-flask"},
+	{"", "celery", "celery"},
+	{"package.json", "node nodejs", "nodejs"},
+	{"", "npm npx", "nodejs npm"},
+	{"", "ruby", "ruby"},
+	{"", "php", "php-cli"},
+	{"", "java", "default-jre-headless"},
+}
+
+// runtimePackages returns the Debian packages that the files and the commands of a program suggest.
+func (p *program) runtimePackages() (list []string) {
+	lines := p.buildScript()
+	for _, line := range p.processes {
+		lines += "\n" + line.command
+	}
+	used := strings.FieldsFunc(lines, func(r rune) bool { return strings.ContainsRune(" \t\n;&|()", r) })
+	for _, r := range runtimes {
+		if slices.ContainsFunc(strings.Fields(r.files), p.hasFile) ||
+			slices.ContainsFunc(strings.Fields(r.words), func(word string) bool { return slices.Contains(used, word) }) {
+			list = append(list, strings.Fields(r.packages)...)
+		}
+	}
+	return list
+}
+
+// aptPackages returns the packages of the Aptfile.
+func (p *program) aptPackages() (list []string) {
+	for _, e := range packages.ParseAptfile(textfile.Plain(p.text(packages.Aptfile))) {
+		list = append(list, e.Name)
+	}
+	return list
+}
+
+// buildScript returns the text of the script that the package app runs at each deployment; "" if there is none.
+func (p *program) buildScript() string {
+	for _, name := range []string{"roboconf-build", "build"} {
+		info, err := fs.Stat(p.fsys, name)
+		if err != nil || !info.Mode().IsRegular() {
+			continue
+		}
+		if text := p.text(name); info.Mode()&0o111 != 0 || strings.HasPrefix(text, "#!") {
+			return text
+		}
+	}
+	return ""
+}
+
+// local are the patterns of files that belong to a developer's computer.
+var local = []string{".env", ".venv/", "venv/", "node_modules/", "__pycache__/"}
+
+// ignoreLocal keeps local files from machines if the source has no rules for that. Otherwise it names those that
+// machines get, because they may be committed on purpose.
+func (d *Draft) ignoreLocal(p *program) {
+	file := path.Join(p.Source, gitfiles.IgnoreFile)
+	_, noRepository := os.Lstat(filepath.Join(gitfiles.WorkTree(p.dir), ".git"))
+	if fs.ValidPath(file) && !p.hasFile(".gitignore") && noRepository != nil &&
+		d.create(file, "# Not sent to machines.\n"+strings.Join(local, "\n")+"\n") {
+		return
+	}
+	for _, pattern := range local {
+		if p.project.Has(pattern) || p.project.HasDir(strings.TrimSuffix(pattern, "/")) {
+			d.note("machines get %s; to keep it from them, list it in %s", path.Join(p.Source, pattern), file)
+		}
+	}
+}
