@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd"
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plugin/mounts"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
@@ -49,7 +50,10 @@ func settings() []setting {
 		{name: "boot-id", help: "changes when the machine reboots; read from the system when empty"},
 		{name: "on-reboot", value: "restart", help: "what to do with started instances after a reboot: restart, trust (assume that they run)"},
 		{name: "agent-script-on-restart", value: "false", help: "run the scripts of the target again when the agent restarts"},
-		{name: "max-recipe-bytes", value: "67108864", help: "maximum size of the files of one request, in bytes"},
+		{
+			name: "max-recipe-bytes", value: strconv.FormatInt(message.MaxRequestSize, 10),
+			help: "maximum size of the files of one request, in bytes",
+		},
 		{name: "recipe-timeout", value: "15m", help: "time limit of a recipe without its own"},
 		{name: "drain", value: "60s", help: "how long a recipe may continue after a shutdown request"},
 		{name: "ends-with-machine", value: "false", help: "a shutdown request stops the instances, because the machine ends"},
