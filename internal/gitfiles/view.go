@@ -46,7 +46,8 @@ func TopView() *View { return &View{Folders: []string{"."}, ignore: map[string]p
 
 // HasFile reports whether a name is among Files.
 func (v *View) HasFile(name string) bool {
-	_, found := slices.BinarySearchFunc(v.Files, name, func(f File, name string) int { return strings.Compare(f.Name, name) })
+	compare := func(f File, name string) int { return strings.Compare(f.Name, name) }
+	_, found := slices.BinarySearchFunc(v.Files, name, compare)
 	return found
 }
 

@@ -30,7 +30,8 @@ var folders = []string{"descriptor", "graph", "instances", "commands", "rules.au
 
 // GitAttributes is the file .gitattributes of a new model. With core.autocrlf, git would otherwise give each colleague
 // other bytes, and so another version of every recipe (gitattributes(5)).
-const GitAttributes = "# Line ends are part of the version of a recipe, so they are LF on every system.\n* text=auto eol=lf\n"
+const GitAttributes = "# Line ends are part of the version of a recipe, so they are LF on every system.\n" +
+	"* text=auto eol=lf\n"
 
 // DefaultSample is what a new application contains by default.
 const DefaultSample = "hello"

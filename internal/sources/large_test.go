@@ -54,12 +54,12 @@ func TestLargeSource(t *testing.T) {
 	if got := tree(t, deliver(t, copies(t, app)[0])); !slices.Equal(got, want) {
 		t.Errorf("machines get %d files, not %d", len(got), len(want))
 	}
-	before := partsOf(t, app)
+	before, synced := partsOf(t, app), model.Policy{Sync: "*.css"}.Synced
 	for _, change := range []string{"p60/f3001.py=other", "p60/f3000.css=other", "p2/new.py"} {
 		write(t, top, change)
 		now := partsOf(t, app)
 		changed := newParts(before, now)
-		if len(now) > 100 || len(changed) != 1 || (model.Policy{Sync: "*.css"}).Synced(changed[0]) != strings.Contains(change, ".css") {
+		if len(now) > 100 || len(changed) != 1 || synced(changed[0]) != strings.Contains(change, ".css") {
 			t.Errorf("%s changes %v of %d parts", change, changed, len(now))
 		}
 		before = now

@@ -61,7 +61,8 @@ func (s source) query() gitfiles.Query {
 func (s source) ofModel() func(gitfiles.File) bool {
 	writes := s.loaded.WritesOutput()
 	return func(f gitfiles.File) bool {
-		return s.model == s.dir && (s.loaded.Owns(f.Name) || writes && !f.Tracked && strings.HasPrefix(f.Name, recipe.Output+"/"))
+		written := writes && !f.Tracked && strings.HasPrefix(f.Name, recipe.Output+"/")
+		return s.model == s.dir && (written || s.loaded.Owns(f.Name))
 	}
 }
 

@@ -60,7 +60,8 @@ func git(t testing.TB, dir string, args ...string) {
 	if _, err := exec.LookPath("git"); err != nil {
 		t.Skip("git is not installed")
 	}
-	if out, err := exec.CommandContext(t.Context(), "git", append([]string{"-C", dir}, args...)...).CombinedOutput(); err != nil {
+	cmd := exec.CommandContext(t.Context(), "git", append([]string{"-C", dir}, args...)...)
+	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("git %v: %v\n%s", args, err, out)
 	}
 }
@@ -94,7 +95,9 @@ func deliver(t *testing.T, app string) string {
 	for i, f := range r.Files {
 		at[f.SHA256] = i
 	}
-	must(t, files.Write(dir, r.Files, 0, func(digest string) (io.ReadCloser, error) { return r.Open(os.DirFS(app), at[digest]) }))
+	must(t, files.Write(dir, r.Files, 0, func(digest string) (io.ReadCloser, error) {
+		return r.Open(os.DirFS(app), at[digest])
+	}))
 	return filepath.Join(dir, "files")
 }
 
@@ -158,9 +161,11 @@ func TestTheSourceIsWhatGitSees(t *testing.T) {
 			write(t, app, "output/mail/1.eml=secret")
 
 			for _, dir := range append(copies(t, app), app) {
-				got := slices.DeleteFunc(tree(t, deliver(t, dir)), func(name string) bool { return strings.HasSuffix(name, "ignore") })
-				const want = "README.md app.py bin/run:755 commands/import.py data/road.graph graph/schema.py installers/setup.sh " +
-					"key:600 main.py->app.py output/report.py packages/ui/mod.py probes/ready.py yarn.lock"
+				got := slices.DeleteFunc(tree(t, deliver(t, dir)), func(name string) bool {
+					return strings.HasSuffix(name, "ignore")
+				})
+				const want = "README.md app.py bin/run:755 commands/import.py data/road.graph graph/schema.py " +
+					"installers/setup.sh key:600 main.py->app.py output/report.py packages/ui/mod.py probes/ready.py yarn.lock"
 				if strings.Join(got, " ") != want {
 					t.Errorf("from %s machines get\n%s\nnot\n%s", dir, strings.Join(got, " "), want)
 				}
@@ -185,7 +190,8 @@ func TestPlainSourceGetsFindingsWithAFix(t *testing.T) {
 	if got := strings.Join(tree(t, deliver(t, app)), " "); got != ".env .gitignore app.py dist/a.js" {
 		t.Errorf("machines get %s", got)
 	}
-	found := expectFindings(t, app, "X_SOURCE_DROPPED Machines do not get files in folders that models use (1), such as packages/ui/",
+	found := expectFindings(t, app,
+		"X_SOURCE_DROPPED Machines do not get files in folders that models use (1), such as packages/ui/",
 		"X_SOURCE_IGNORED Machines get files that git ignores (2), such as .env.")
 	edit := found[1].Fixes[0].Edits[0]
 	text, err := os.ReadFile(filepath.Join(app, edit.Place.File))
@@ -193,7 +199,8 @@ func TestPlainSourceGetsFindingsWithAFix(t *testing.T) {
 	at := edit.Place.Span.Start
 	write(t, app, edit.Place.File+"="+string(text[:at])+edit.With+string(text[at:]), ".rbcignore=!dist/")
 	expectFindings(t, app)
-	if got := strings.Join(tree(t, deliver(t, app)), " "); got != ".gitignore .rbcignore app.py dist/a.js packages/ui/mod.py" {
+	got := strings.Join(tree(t, deliver(t, app)), " ")
+	if got != ".gitignore .rbcignore app.py dist/a.js packages/ui/mod.py" {
 		t.Errorf("after the fix machines get %s", got)
 	}
 }
@@ -231,7 +238,8 @@ func TestRefusedSources(t *testing.T) {
 
 func TestConsent(t *testing.T) {
 	top := t.TempDir()
-	write(t, top, "shop/.git/HEAD", "shop/web/a", "shop/model/link->../../other", "other/a", "plain/roboconf/a", "plain/model/a")
+	write(t, top, "shop/.git/HEAD", "shop/web/a", "shop/model/link->../../other", "other/a",
+		"plain/roboconf/a", "plain/model/a")
 	for reference, needs := range map[string]bool{
 		"shop/model ..": false, "shop/model ../web": false, "plain/roboconf ..": false,
 		"shop/model ../../other": true, "shop/model link": true, "shop/model ../..": true, "plain/model ..": true,
@@ -255,7 +263,8 @@ func TestConsent(t *testing.T) {
 // The first format of stored sources.
 func TestStoredFormat(t *testing.T) {
 	const digest = "6b86b273ff34fce19d6b804eff5a3f5747ada4eaa22f1d49c01e52ddb7875b4b"
-	const index = `.rbcsource/index.json={"format":1,"sources":{"..":[{"name":"a","mode":"0600","size":1,"sha256":"` + digest + `"}]}}`
+	const index = `.rbcsource/index.json={"format":1,"sources":{"..":[` +
+		`{"name":"a","mode":"0600","size":1,"sha256":"` + digest + `"}]}}`
 	app := writeModel(t, t.TempDir(), "source = ..")
 	write(t, app, index, ".rbcsource/"+digest+"=1")
 	if got := tree(t, deliver(t, app)); !slices.Equal(got, []string{"a:600"}) {

@@ -65,7 +65,7 @@ func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
 	return found
 }
 
-// droppedFiles reports the files of a project that the source "." leaves out, because they are in a folder of the model.
+// droppedFiles reports the files of a project that the source "." leaves out with the folders of the model.
 func (s *subject) droppedFiles() []diag.Problem {
 	fsys, _ := load.Model(s.fsys)       // the loader has read it
 	rules, _ := recipe.ReadIgnore(fsys) // deployable reports it

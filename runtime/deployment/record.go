@@ -368,7 +368,8 @@ func findIn(list []Record, what string) (Record, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return Record{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder", what, sourceList(found))
+		return Record{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder",
+			what, sourceList(found))
 	}
 	return Record{}, notFound(what, environment, all)
 }

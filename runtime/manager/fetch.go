@@ -90,7 +90,7 @@ func (a *app) fetchAnswered(result *message.RequestResult, path string) {
 	}
 }
 
-// progressOfFetch waits for the requests of fetchAhead. A machine that has become silent gets its files with its upgrade.
+// progressOfFetch waits for the requests of fetchAhead. A silent machine gets its files with its upgrade.
 func (m *Manager) progressOfFetch(a *app, o *openStep) progress {
 	for _, path := range m.unansweredOf(o.checks) {
 		if i, ok := a.paths[path]; ok && a.reachable(a.nodes[i].host) {

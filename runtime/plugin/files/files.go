@@ -146,8 +146,8 @@ type Opener func(digest string) (io.ReadCloser, error)
 
 // Write creates or empties the directory of an instance, then writes files into it (PL-20, PL-21) and verifies their
 // digests. open returns the contents that are not inlined. Directories get the mode 0700, files 0600 or 0700, and in
-// "files/" 0755 and their own modes (PL-73). It calls Check first. After a later error, the files written so far remain for
-// inspection.
+// "files/" 0755 and their own modes (PL-73). It calls Check first. After a later error, the files written so far
+// remain for inspection.
 func Write(dir string, list []message.File, limit int64, open Opener) error {
 	if err := Check(list, limit); err != nil {
 		return err
