@@ -70,8 +70,9 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 	p.write("compose.yaml", services)
 	p.run("roboconf", "init")
 	for name, c := range programs {
+		command := strings.ReplaceAll(fmt.Sprintf(`["sh", "-c", %q]`, c.line), `\`, `\\`)
 		p.write("roboconf/graph/"+strings.ToUpper(name[:1])+name[1:]+"/recipe.properties",
-			fmt.Sprintf("image = busybox\nweb = 8000\ncommand = [\"sh\", \"-c\", %q]\n%s\n", c.line, c.keys))
+			"image = busybox\nweb = 8000\ncommand = "+command+"\n"+c.keys+"\n")
 	}
 	out, code := p.try("roboconf", "up", "--until", "started")
 	if p.expect(out, "5 of 10 started", "\n/script/script is stopped", "\n/errors/errors is starting: .*\n$"); code != 1 {
