@@ -39,6 +39,9 @@ func (r *recipes) imageKeys(c *model.Component, dir string, f *recipeFile) (foun
 	if policy.Ready.Kind != model.ReadyDefault {
 		ignored(image.KeyHealth, diag.Say("the key %s takes its place", load.KeyReady))
 	}
+	if keys.Value(image.KeyWeb) == "" {
+		ignored(image.KeyWebHost, diag.Say("the key %s is missing", image.KeyWeb))
+	}
 	for _, e := range keys.Entries {
 		if strings.HasPrefix(e.Key, image.KeyBuild+".") && keys.Value(image.KeyBuild) == "" {
 			ignored(e.Key, diag.Say("the key %s is missing", image.KeyBuild))
