@@ -48,7 +48,10 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 	testenv.NoRetry(t)
 	const page = `printf "HTTP/1.0 %s\r\n\r\n%s" >/page; exec nc -ll -p 8000 -e sh -c "read l; %s; cat /page"`
 	programs := map[string]struct{ line, keys, want string }{
-		"script": {line: "echo done", want: "ended with exit code 0 and never listened on a port; .*worker:"},
+		"script": {
+			line: "echo done", keys: "restart = always",
+			want: "ended with exit code 0 and never listened on a port; .*worker:",
+		},
 		"broken": {
 			line: `echo "KeyError: 'SECRET_KEY'"; echo bye; exit 3`, keys: "restart = no",
 			want: `ended with KeyError: 'SECRET_KEY' \(exit 3\); set SECRET_KEY in the file .env`,

@@ -179,7 +179,7 @@ func (f Finding) MissingVariable() string {
 
 // portInUse matches EADDRINUSE in the words of the C libraries, of Node.js, gunicorn and Spring Boot.
 var portInUse = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`(?i)EADDRINUSE|(address|connection|already|is) in use`)
+	return regexp.MustCompile(`(?i)EADDRINUSE|(address|connection|port \d+) (is |was )?(already )?in use`)
 })
 
 // PortInUse reports whether a line says that a port could not be opened, because another socket has it.

@@ -146,6 +146,17 @@ func TestMissingVariable(t *testing.T) {
 	}
 }
 
+func TestPortInUse(t *testing.T) {
+	for line, want := range map[string]bool{
+		"OSError: [Errno 98] Address already in use": true, "bind: Address in use": true, "listen EADDRINUSE": true,
+		"Port 8000 was already in use.": true, "this email address is invalid": false, "name already in use": false,
+	} {
+		if PortInUse(line) != want {
+			t.Errorf("%q is not %v", line, want)
+		}
+	}
+}
+
 func FuzzFinding(f *testing.F) {
 	f.Add(traceback + "pydantic.ValidationError: 1 validation error for Settings\nkey\n  Field required\x1b[0m")
 	f.Fuzz(func(t *testing.T, output string) {

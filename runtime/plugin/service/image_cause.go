@@ -71,7 +71,6 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 // explainEarlyEnd explains exit code 0 of a program that has never listened on its web port or another one. final means
 // that another start would do the same.
 func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Result, final bool) {
-	want, _ := v.current()
 	r.Error, r.Cause.Output = "ended with exit code 0 and never listened on a port", ""
 	switch f := v.finding(0); {
 	case background:
@@ -82,7 +81,7 @@ func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Re
 	default:
 		r.Error += "; " + noServer
 	}
-	return r, !want.image.Always
+	return r, true
 }
 
 // explainUnready returns why the program of an image is not ready, with the error that its output has.

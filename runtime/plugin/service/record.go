@@ -111,7 +111,7 @@ func (s *Supervisor) load(path string, want command) *service {
 func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.ServiceState) (*service, plugin.Result) {
 	v, r := s.launch(ctx, want)
 	if !r.Failed() {
-		v.reported, v.web.notBefore = reported, s.freeFor(v.path)
+		v.reported, v.web.memory = reported, s.memoryOf(v.path)
 		s.watch(v)
 	}
 	return v, r

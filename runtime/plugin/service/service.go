@@ -272,7 +272,7 @@ func (v *service) ended(ctx context.Context) {
 	} else if v.succeeded() && want.web() != nil && !rec.Ready && !v.web.listened.Load() {
 		r, final = v.explainEarlyEnd(r, background)
 	}
-	v.web.notBefore = v.wantedWebPort()
+	v.noteWantedPort()
 	if _, err := v.daemon.Stop(ctx, rec.Grace); err != nil {
 		r.Error += "; " + err.Error()
 	}

@@ -63,14 +63,14 @@ type Supervisor struct {
 	overflows atomic.Int64 // of listen queues, at the end of the last drain
 
 	mu      sync.Mutex
-	watched map[string]*service      // by path
-	free    map[string]time.Duration // see freeFor
+	watched map[string]*service  // by path
+	webs    map[string]webMemory // by path
 }
 
 // New returns a supervisor that watches no service yet.
 func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
-	s := &Supervisor{o: o, watched: map[string]*service{}, free: map[string]time.Duration{}}
+	s := &Supervisor{o: o, watched: map[string]*service{}, webs: map[string]webMemory{}}
 	s.overflows.Store(listenOverflows())
 	return s
 }
@@ -272,18 +272,18 @@ func (s *Supervisor) forget(path string) *service {
 		v.endChecks()
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if v.web.notBefore > 0 {
-			s.free[path] = v.web.notBefore
+		if v.web.memory != (webMemory{}) {
+			s.webs[path] = v.web.memory
 		}
 	}
 	return v
 }
 
-// freeFor returns for how long the web port of an instance is not relayed to another port, see wantedWebPort.
-func (s *Supervisor) freeFor(path string) time.Duration {
+// memoryOf returns what the last process of an instance has shown about its web port.
+func (s *Supervisor) memoryOf(path string) webMemory {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.free[path]
+	return s.webs[path]
 }
 
 // Resume implements plugin.Supervisor.

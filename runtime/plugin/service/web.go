@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,11 +24,17 @@ import (
 
 // webPort is the state of the web port of a service.
 type webPort struct {
-	relay     relay.Relay
-	notBefore time.Duration // see webSearch; after the end of the process, it is for the next one
-	listened  atomic.Bool   // the program has had a socket
-	taken     atomic.Bool   // the relay has had the web port for another port of the program
-	route     atomic.Pointer[route]
+	relay    relay.Relay
+	memory   webMemory   // from the process before; after the end of the checks, for the next one
+	listened atomic.Bool // the program has had a socket
+	taken    atomic.Bool // the relay has had the web port for another port of the program
+	route    atomic.Pointer[route]
+}
+
+// webMemory is what one process of a service has shown about the next one. See webSearch for its fields.
+type webMemory struct {
+	notBefore time.Duration
+	known     netip.AddrPort
 }
 
 // route says how visitors reach the program.
@@ -63,8 +70,9 @@ func (v *service) watchWeb(ctx context.Context) {
 	want, rec := v.current()
 	s := &webSearch{
 		web: *want.web(), decides: want.checksWeb(), timeout: limit(want.call.Dir, lifecycle.Start, 0),
-		notBefore: v.web.notBefore, known: rec.Web, serves: rec.Ready,
+		notBefore: v.web.memory.notBefore, known: cmp.Or(rec.Web, v.web.memory.known), serves: rec.Ready,
 	}
+	defer func() { v.web.memory.known = s.known }()
 	var requests sync.WaitGroup
 	defer requests.Wait()
 	answers, hinted := make(chan func()), rec.Ready
@@ -192,15 +200,14 @@ func (v *service) closeWeb(ctx context.Context, most time.Duration) {
 	v.web.relay.Close(ctx)
 }
 
-// wantedWebPort returns for how long the next process keeps the web port free, because this one found it taken by the
-// relay. Otherwise it returns what held for this one.
-func (v *service) wantedWebPort() time.Duration {
+// noteWantedPort lets the next process keep the web port for longer, if this one has ended because the relay had it.
+func (v *service) noteWantedPort() {
 	_, rec := v.current()
-	if !v.web.taken.Load() || v.tail.since(0, cause.PortInUse).Last() == "" {
-		return v.web.notBefore
+	age := time.Since(rec.Began)
+	if v.web.taken.Load() && age < startTimeout && v.tail.since(0, cause.PortInUse).Last() != "" {
+		v.tail.note("it may have wanted its web port, which was relayed; the next start leaves that port free for longer")
+		v.web.memory = webMemory{notBefore: 2*age + sidePortTime}
 	}
-	v.tail.note("it may have wanted its web port, which was relayed; the next start leaves that port free for longer")
-	return min(2*time.Since(rec.Began)+sidePortTime, longestStart)
 }
 
 // activity follows the output and the work of a program.

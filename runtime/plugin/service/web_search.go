@@ -65,7 +65,7 @@ type webSearch struct {
 
 	endpoints []*endpoint
 	chosen    *endpoint
-	known     netip.AddrPort // that was chosen last, also by an earlier agent process
+	known     netip.AddrPort // that was chosen last, also for an earlier process of the program or the agent
 	serves    bool           // it has been ready, and has listened since
 }
 
