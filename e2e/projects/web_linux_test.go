@@ -63,7 +63,7 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 		},
 		"hosts": {
 			line: fmt.Sprintf(page, "400 No", "DisallowedHost", "true"),
-			want: "refuses the host name localhost; .*ALLOWED_HOSTS",
+			want: "refuses the host name 127.0.0.1; .*ALLOWED_HOSTS",
 		},
 	}
 	p, services := newProject(t, "shop"), "services:\n"

@@ -251,5 +251,6 @@ func (c *conversion) convertGenerated(s *service) {
 	s.put(image.KeyBuildMirrors, "true")
 	if s.Name == c.program.web {
 		s.put(image.KeyWeb, strconv.Itoa(int(c.program.Port)))
+		s.set(image.KeyWebHost, c.program.Host)
 	}
 }

@@ -45,6 +45,8 @@ type Description struct {
 	Worker bool
 	// Port is the value of PORT; 0 for DefaultPort.
 	Port uint16
+	// Host is the name under which it answers, if it refuses 127.0.0.1.
+	Host string
 	// Release is a line that runs to its end before the program starts, such as a migration. That of a Procfile replaces it.
 	Release string
 	// Env has variables for all processes that are no part of the image. The user's own values win. See Secret.

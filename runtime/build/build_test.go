@@ -112,7 +112,7 @@ func TestTheHealthCheckIsMergedByField(t *testing.T) {
 
 func TestTheWebPort(t *testing.T) {
 	for keys, want := range map[string]*program.Web{
-		"": nil, "web = 80": {Port: 80, Path: "/", Host: "localhost:80"},
+		"": nil, "web = 80": {Port: 80, Path: "/", Host: "127.0.0.1:80"},
 		"web = 80/up\nweb.host = ${H:-shop.example.com}": {Port: 80, Path: "/up", Host: "shop.example.com"},
 	} {
 		p, _ := newFixture(t, texts{"web": "image = a\n" + keys}, nil).program()

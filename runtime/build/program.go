@@ -126,7 +126,7 @@ func (c *component) readWeb() {
 	if err != nil {
 		c.fail(image.KeyWeb, "%q %w", text, err)
 	}
-	host := cmp.Or(c.value(image.KeyWebHost), fmt.Sprint("localhost:", port))
+	host := cmp.Or(c.value(image.KeyWebHost), fmt.Sprint("127.0.0.1:", port)) // as in the address that a lab prints
 	if !webHost.MatchString(host) {
 		c.fail(image.KeyWebHost, "%q is no host name, such as shop.example.com", host)
 	}

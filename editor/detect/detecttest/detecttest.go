@@ -98,6 +98,9 @@ func describe(languages []detect.Language, archive *txtar.Archive, save func(str
 	}
 	dockerfile, _ = d.Dockerfile() // Describe has checked it
 	rest = fmt.Sprintln("----\ninstalls:", d.Installs)
+	if d.Host != "" {
+		rest += fmt.Sprintln("host:", d.Host)
+	}
 	if d.Release != "" {
 		rest += fmt.Sprintln("release:", d.Release)
 	}

@@ -52,6 +52,7 @@ func (p *project) findDjango() bool {
 	if strings.HasPrefix(p.d.Start, "gunicorn") && !servesStatic {
 		p.noteDefault(manage, "gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
 	}
+	p.allowHosts(search(hostsSetting))
 	if len(search(staticRoot)) > 0 && len(search(staticApp)) > 0 {
 		p.prepare = append(p.prepare, collectStatic(manage, search(demanded)))
 	}
@@ -65,6 +66,35 @@ func (p *project) findDjango() bool {
 }
 
 var sqliteEngine = regexp.MustCompile(`db\.sqlite3`)
+
+var (
+	hostsSetting  = regexp.MustCompile(`ALLOWED_HOSTS\s*=\s*(\[[^\]]*\].*|.*(?:\(\n.*)?)`)
+	hostsVariable = regexp.MustCompile(`["'](\w*ALLOWED_HOSTS?)["']`)
+	// loopback matches the entries that allow the address which a lab prints.
+	loopback  = regexp.MustCompile(`["'](\*|127\.0\.0\.1)["']`)
+	localhost = regexp.MustCompile(`["']\.?localhost["']`)
+	hostList  = regexp.MustCompile(`^\[\s*["'][^(]*\]\s*(#.*)?$`)
+)
+
+// allowHosts lets Django answer at the address of a lab, or says what it needs for that.
+func (p *project) allowHosts(settings []detect.Match) {
+	if len(settings) == 0 || slices.ContainsFunc(settings, func(m detect.Match) bool { return loopback.MatchString(m.Groups[1]) }) {
+		return
+	}
+	switch at, value := settings[0].At, settings[0].Groups[1]; {
+	case hostsVariable.MatchString(value):
+		hosts := "127.0.0.1,localhost"
+		if strings.Contains(value, "split(") && !strings.Contains(value, `",")`) && !strings.Contains(value, "',')") {
+			hosts = "127.0.0.1 localhost"
+		}
+		p.d.Env = map[string]string{hostsVariable.FindStringSubmatch(value)[1]: hosts}
+	case localhost.MatchString(value):
+		p.d.Host = "localhost"
+		p.Note(at, "ALLOWED_HOSTS lacks 127.0.0.1, so open the page at localhost")
+	case hostList.MatchString(value) && len(settings) == 1:
+		p.Warn(at, "Django refuses the address of a lab; add 127.0.0.1 to ALLOWED_HOSTS")
+	}
+}
 
 // noteDefault adds a finding about the command, unless the user wrote another one.
 func (p *project) noteDefault(file, text string) {
