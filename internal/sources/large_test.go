@@ -1,3 +1,5 @@
+//go:build unix
+
 package sources_test
 
 import (
@@ -103,26 +105,30 @@ func TestCache(t *testing.T) {
 // BenchmarkUnchanged reads an application as a plan does, beside git status.
 func BenchmarkUnchanged(b *testing.B) {
 	for _, count := range []int{5_000, 50_000} {
-		app := project(b, count, "")
-		top := filepath.Dir(app)
-		git(b, top, "init", "-q")
-		git(b, top, "add", ".")
-		git(b, top, "-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "gc.auto=0", "commit", "-qm", "first")
-		sources.SetTimePrecision(b, 0)
-		read := func(b *testing.B) {
-			_, err := template.Read(app)
-			must(b, err)
-		}
-		read(b)
-		b.Run(fmt.Sprint("read/", count), func(b *testing.B) {
-			for b.Loop() {
-				read(b)
-			}
-		})
-		b.Run(fmt.Sprint("git status/", count), func(b *testing.B) {
-			for b.Loop() {
-				git(b, top, "status", "--porcelain")
-			}
-		})
+		b.Run(fmt.Sprint(count, " files"), func(b *testing.B) { benchmarkUnchanged(b, count) })
 	}
+}
+
+func benchmarkUnchanged(b *testing.B, count int) {
+	app := project(b, count, "")
+	top := filepath.Dir(app)
+	git(b, top, "init", "-q")
+	git(b, top, "add", ".")
+	git(b, top, "-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "gc.auto=0", "commit", "-qm", "first")
+	sources.SetTimePrecision(b, 0)
+	read := func(b *testing.B) {
+		_, err := template.Read(app)
+		must(b, err)
+	}
+	read(b)
+	b.Run("read", func(b *testing.B) {
+		for b.Loop() {
+			read(b)
+		}
+	})
+	b.Run("git status", func(b *testing.B) {
+		for b.Loop() {
+			git(b, top, "status", "--porcelain")
+		}
+	})
 }

@@ -223,7 +223,7 @@ func writeAll(root *os.Root, dir string, list []message.File, open Opener, repla
 		}
 	}
 	for _, f := range list {
-		if f.Mode == message.ModePack && (!replace || !former.intact(root, f.SHA256, packed[f.SHA256])) {
+		if f.Mode == message.ModePack && (!replace || !former.intact(dir, f.SHA256, packed[f.SHA256])) {
 			if err := readPack(f, open, true, put); err != nil {
 				return err
 			}

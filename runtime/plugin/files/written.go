@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -62,13 +63,14 @@ func (w written) otherMode(f message.File) bool {
 	return w.modes[f.Name] != "" && w.modes[f.Name] != f.Mode
 }
 
-// intact reports, without reading them, whether the files of a pack are as they were written.
-func (w written) intact(root *os.Root, pack string, members []message.File) bool {
+// intact reports, without reading them, whether the files of a pack are as they were written. It only looks,
+// so it needs no os.Root, which would open each folder of each name.
+func (w written) intact(dir, pack string, members []message.File) bool {
 	if !w.packs[pack] {
 		return false
 	}
 	for _, f := range members {
-		info, err := root.Lstat(f.Name)
+		info, err := os.Lstat(filepath.Join(dir, f.Name))
 		if err != nil || info.Size() != f.Size || info.ModTime().After(w.time) {
 			return false
 		}
