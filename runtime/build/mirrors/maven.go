@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/shellword"
 )
 
 // mavenSettings has the parts of settings.xml that count ("Settings Reference" of Maven).
@@ -149,7 +151,7 @@ func (s *Settings) mavenProxies(list []mavenProxy) []mavenProxy {
 	return list
 }
 
-// deriveFromMaven gives the wrapper of Maven and Gradle the mirror of Maven Central, and Gradle the proxy.
+// deriveFromMaven gives the wrapper of Maven and Gradle the mirror of Maven Central, and Java the proxy.
 func (s *Settings) deriveFromMaven(m mavenSettings) {
 	var script, options string
 	groovy := strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\n", `\n`)
@@ -159,13 +161,16 @@ func (s *Settings) deriveFromMaven(m mavenSettings) {
 		for _, scheme := range []string{"http", "https"} { // "Networking with Gradle"
 			options += fmt.Sprintf(" -D%[1]s.proxyHost=%s -D%[1]s.proxyPort=%[3]s", scheme, strings.TrimSpace(p.Host),
 				cmp.Or(strings.TrimSpace(p.Port), "8080"))
-			script += fmt.Sprintf("System.setProperty('%s.nonProxyHosts', %s)\n", scheme, quote(p.Except))
 			if p.Username != "" {
 				script += fmt.Sprintf("System.setProperty('%s.proxyUser', %s)\n", scheme, quote(p.Username))
 				script += fmt.Sprintf("System.setProperty('%s.proxyPassword', %s)\n", scheme, quote(p.Password))
 			}
 		}
-		s.set("GRADLE_OPTS", options[1:])
+		if except := strings.Join(strings.Fields(p.Except), ""); except != "" {
+			options += " -Dhttp.nonProxyHosts=" + except
+		}
+		// Java prints this variable, so the password is in the script.
+		s.lines = append(s.lines, "export JAVA_TOOL_OPTIONS="+shellword.Join(options[1:])+`" ${JAVA_TOOL_OPTIONS-}"`)
 	}
 	if at := slices.IndexFunc(m.Mirrors, isOfCentral); at >= 0 {
 		mirror, server := m.Mirrors[at], mavenServer{}
@@ -205,8 +210,10 @@ settingsEvaluated { s ->
 allprojects { p -> mirror(p.buildscript.repositories); mirror(p.repositories) }
 `
 
-// gradleLines link that script for the time of a step, because no variable names one.
+// gradleLines link that script for the time of a step, because no variable names one. A generated Dockerfile mounts the
+// home of Gradle at /var/cache/gradle.
 const gradleLines = `roboconf_gradle=${GRADLE_USER_HOME:-${HOME-}/.gradle}/init.d
-if { [ -e gradlew ] || command -v gradle >/dev/null; } && mkdir -p "$roboconf_gradle" 2>/dev/null; then
+[ ! -d /var/cache/gradle ] || roboconf_gradle=/var/cache/gradle/init.d
+if { [ -d gradle ] || command -v gradle >/dev/null; } && mkdir -p "$roboconf_gradle" 2>/dev/null; then
 	ln -sf %s "$roboconf_gradle/roboconf.gradle" && trap 'rm -f "$roboconf_gradle/roboconf.gradle"' EXIT
 fi`
