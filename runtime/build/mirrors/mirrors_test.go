@@ -74,6 +74,7 @@ func TestWhatABuildGets(t *testing.T) {
 			has: []string{
 				`registry="https://npm.corp/all/"`, `@a:registry="https://a/"`, `//npm.corp/:_authToken="secret"`,
 				"COREPACK_NPM_REGISTRY=https://npm.corp/all\n", "COREPACK_NPM_TOKEN=secret", "YARN_NPM_AUTH_TOKEN=secret",
+				"always-auth=true",
 			},
 			lacks: []string{"/host", "old", "ignore"}, masked: []string{"secret"},
 		},

@@ -53,12 +53,14 @@ func (s *Settings) readNpm() {
 			fmt.Fprintf(&text, "%s=%s\n", key, quoted)
 		}
 	}
+	if s.deriveFromNpm(values); s.vars["YARN_NPM_ALWAYS_AUTH"] != "" && values["always-auth"] == "" {
+		text.WriteString("always-auth=true\n") // otherwise Yarn 1 sends a token only for packages with a scope
+	}
 	if text.Len() > 0 {
 		// Otherwise the address of the mirror stays in node_modules/.package-lock.json and in logs.
 		text.WriteString("omit-lockfile-registry-resolved=true\nlogs-max=0\n")
 		s.set("NPM_CONFIG_USERCONFIG", s.write("npmrc", text.String()))
 	}
-	s.deriveFromNpm(values)
 }
 
 // globalNpmrc returns the file etc/npmrc beside the folder of the program node; "" for none.
