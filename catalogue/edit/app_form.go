@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/detect/all"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/model/properties"
 )
@@ -52,11 +54,17 @@ func (p *program) supplied() bool {
 
 // lacksDependencies reports whether the source of a program does not run with the Debian packages that it suggests.
 func (p *program) lacksDependencies() bool {
-	if p.description == nil {
+	if p.description == nil || !p.description.Installs {
 		return false
 	}
-	needsRuntime := len(p.description.Stages[0].Fallback) > 0
-	return p.description.Installs || needsRuntime && len(p.runtimePackages())+len(p.aptPackages()) == 0
+	unknown := func(line process) bool { return len(packagesFor(line.command)) == 0 }
+	if findManifest(p.fsys, false) != "" || slices.ContainsFunc(p.processes, unknown) {
+		return true
+	}
+	// Debian has the programs of the Procfile, such as gunicorn. So only the libraries that Python's code imports count.
+	code := slices.DeleteFunc(slices.Clone(p.project.Files), func(name string) bool { return path.Ext(name) != ".py" })
+	alone, err := detect.Describe(all.Languages(), detect.NewProject(p.fsys, code, detect.Choices{Start: "true"}))
+	return err == nil && alone.Installs
 }
 
 // chooseForm returns the form that the user chose or that the application has. Otherwise it is the source form where
@@ -71,7 +79,7 @@ func (p *program) chooseForm() Form {
 		return ImageForm
 	case p.supplied():
 		return SourceForm
-	case p.lacksDependencies() || p.failure != nil || p.description == nil && p.dockerfile != "":
+	case p.lacksDependencies() || p.failure != nil || p.dockerfile != "" && len(p.runtimePackages()) == 0:
 		return ImageForm
 	}
 	return SourceForm
@@ -102,6 +110,10 @@ func (d *Draft) noteForm(p *program) {
 		}):
 		d.note("nothing installs what %s needs: name Debian packages with --packages, or build an image with: "+
 			"roboconf add app %s --form image", path.Join(p.Source, p.project.Manifest), p.Name)
+	case p.Form == SourceForm && p.former != SourceForm:
+		if file := p.project.First(".python-version", ".nvmrc", ".node-version", ".ruby-version", "runtime.txt"); file != "" {
+			d.note("%s is not followed, because the machines get Debian's version; --form image follows it", path.Join(p.Source, file))
+		}
 	}
 }
 

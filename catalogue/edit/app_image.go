@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/source"
 )
 
 // dockerfileOf returns the name of the generated Dockerfile of an application.
@@ -76,10 +77,8 @@ func (p *program) forImage() (*compose.Program, error) {
 		p.description = detect.Services(all.Languages(), p.project)
 	case noStart:
 		return nil, fmt.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.failure)
-	case p.failure != nil && p.Source != ".":
-		return nil, fmt.Errorf("in %s: %w", p.Source, p.failure)
 	case p.failure != nil:
-		return nil, p.failure
+		return nil, fmt.Errorf("build an image of %s: %s", p.dir, p.ownCommands(p.failure.Error()))
 	case p.description == nil && p.processes == nil:
 		return nil, fmt.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
 	case p.description == nil:
@@ -147,18 +146,24 @@ func withoutKeys(text string, keys ...string) string {
 	return text
 }
 
+// ownCommands returns a finding with the commands of add app in place of those of init.
+func (p *program) ownCommands(text string) string {
+	pairs := []string{", which is published", "", "run roboconf init --port NUMBER", "name that with EXPOSE"}
+	for _, rest := range []string{"--app", "--start", "--needs", "again"} {
+		pairs = append(pairs, "roboconf init "+rest, "roboconf add app "+p.Name+" "+rest)
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
+
 // noteFindings tells the user what the conversion has assumed, and what the user must do.
 func (d *Draft) noteFindings(p *program, app *compose.Application) {
-	commands := strings.NewReplacer("roboconf init --app", "roboconf add app "+p.Name+" --app",
-		"roboconf init --start", "roboconf add app "+p.Name+" --start",
-		"roboconf init --needs", "roboconf add app "+p.Name+" --needs")
 	for _, n := range app.Notes {
 		switch {
 		case n.Fate == compose.Kept || n.Fate == compose.Idle || n.Key != "":
 		case n.At.File == "":
-			d.note("%s", commands.Replace(n.Text))
+			d.note("%s", p.ownCommands(n.Text))
 		default:
-			d.note("%s: %s", p.place(detect.Place(n.At)), commands.Replace(n.Text))
+			d.note("%s: %s", p.place(detect.Place(n.At)), p.ownCommands(n.Text))
 		}
 	}
 	if !below(gitfiles.WorkTree(p.root()), p.dir) {
@@ -169,6 +174,9 @@ func (d *Draft) noteFindings(p *program, app *compose.Application) {
 // writeImage writes the Dockerfile and the recipes of a program, and lets its processes share their secrets.
 func (d *Draft) writeImage(p *program) error {
 	if err := d.update(p.Name, p.generated); err != nil {
+		return err
+	}
+	if err := d.exportPort(p); err != nil {
 		return err
 	}
 	for _, secret := range p.secrets {
@@ -189,4 +197,18 @@ func (d *Draft) writeImage(p *program) error {
 		}
 	}
 	return nil
+}
+
+// exportPort gives balancers the port that the recipe of the web process names now.
+func (d *Draft) exportPort(p *program) error {
+	c, spec := d.graph().Component(p.component(web)), d.Model().Images[p.component(web)]
+	if spec == nil {
+		return nil
+	}
+	port, _, err := image.ParseWeb(spec.Values[image.KeyWeb])
+	at := slices.IndexFunc(c.Exports, func(v model.Variable) bool { return strings.HasSuffix("."+v.Name, ".port") })
+	if err != nil || at < 0 || !c.Exports[at].Value.Set { // the user has taken that over
+		return nil
+	}
+	return d.apply([]source.Edit{{Place: c.Place(c.Exports[at].ValueSpan), With: strconv.Itoa(int(port))}}, nil)
 }

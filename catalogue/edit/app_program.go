@@ -55,10 +55,7 @@ func (p *program) has(name string) bool {
 	return slices.ContainsFunc(p.processes, func(line process) bool { return line.name == name })
 }
 
-func (p *program) hasFile(name string) bool {
-	info, err := fs.Stat(p.fsys, name)
-	return err == nil && !info.IsDir()
-}
+func (p *program) hasFile(name string) bool { return isFile(p.fsys, name) }
 
 func (p *program) text(name string) string {
 	text, _, _ := textfile.Read(p.fsys, name) // a missing file has no text
@@ -77,7 +74,7 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 	p.Cron = map[string]string{}
 	maps.Copy(p.Cron, a.Cron)
 	for name, component := range d.processesOf(p.Name) {
-		if name != release && d.graph().Policy(component).Job {
+		if _, script, _ := taskFiles(p.Name, name); strings.Contains(d.text(script), component) {
 			p.tasks = append(p.tasks, name)
 		}
 	}
@@ -212,13 +209,14 @@ func (d *Draft) findSource(p *program) (err error) {
 func (d *Draft) UsualSource() string {
 	in := func(dir string) fs.FS { return os.DirFS(filepath.Join(d.dir, dir)) }
 	for _, dir := range []string{"src", "."} {
-		if _, err := fs.Stat(in(dir), procfile); err == nil {
+		if isFile(in(dir), procfile) {
 			return dir
 		}
 	}
 	for _, weak := range []bool{false, true} {
 		for _, dir := range []string{".", "src"} {
-			if filepath.Base(d.dir) != image.ModelFolder && hasManifest(in(dir), weak) {
+			found := cmp.Or(compose.FindDockerfile(filepath.Join(d.dir, dir)), findManifest(in(dir), weak))
+			if found != "" && filepath.Base(d.dir) != image.ModelFolder {
 				return dir
 			}
 		}
@@ -234,11 +232,17 @@ func (p *program) root() string {
 	return p.model
 }
 
-// HasProgram reports whether a folder has a Procfile, a Dockerfile or the manifest of a language.
-func HasProgram(fsys fs.FS) bool { return hasManifest(fsys, false) }
+// FindManifest returns the manifest of a language in a folder, or else its Procfile; "" if it has none. With weak, source
+// files such as app.py count in place of manifests.
+func FindManifest(fsys fs.FS, weak bool) string {
+	if name := findManifest(fsys, weak); name != "" || !isFile(fsys, procfile) {
+		return name
+	}
+	return procfile
+}
 
-// hasManifest is HasProgram. With weak, source files count too.
-func hasManifest(fsys fs.FS, weak bool) bool {
+// findManifest is FindManifest without a Procfile for the lack of a manifest.
+func findManifest(fsys fs.FS, weak bool) string {
 	var p detect.Project
 	entries, _ := fs.ReadDir(fsys, ".") // a folder that cannot be read has none
 	for _, e := range entries {
@@ -246,10 +250,17 @@ func hasManifest(fsys fs.FS, weak bool) bool {
 			p.Files = append(p.Files, e.Name())
 		}
 	}
-	return p.First(procfile, "Dockerfile", "Containerfile") != "" ||
-		slices.ContainsFunc(all.Languages(), func(l detect.Language) bool {
-			return (weak || !l.Weak) && len(p.Glob(l.Manifests...)) > 0
-		})
+	for _, l := range all.Languages() {
+		if found := p.Glob(l.Manifests...); len(found) > 0 && l.Weak == weak {
+			return found[0]
+		}
+	}
+	return ""
+}
+
+func isFile(fsys fs.FS, name string) bool {
+	info, err := fs.Stat(fsys, name)
+	return err == nil && !info.IsDir()
 }
 
 func resolved(dir string) (string, error) {

@@ -55,14 +55,27 @@ var runtimes = []struct{ files, words, packages string }{
 
 // runtimePackages returns the Debian packages that the files and the commands of a program suggest.
 func (p *program) runtimePackages() (list []string) {
-	lines := p.buildScript()
+	list = packagesFor(p.buildScript())
 	for _, line := range p.processes {
-		lines += "\n" + line.command
+		list = append(list, packagesFor(line.command)...)
 	}
-	used := strings.FieldsFunc(lines, func(r rune) bool { return strings.ContainsRune(" \t\n;&|()", r) })
 	for _, r := range runtimes {
-		if slices.ContainsFunc(strings.Fields(r.files), p.hasFile) ||
-			slices.ContainsFunc(strings.Fields(r.words), func(word string) bool { return slices.Contains(used, word) }) {
+		if slices.ContainsFunc(strings.Fields(r.files), p.hasFile) {
+			list = append(list, strings.Fields(r.packages)...)
+		}
+	}
+	if list == nil && p.former != SourceForm && p.description != nil { // a script may call the runtime
+		fallback := p.description.Stages[0].Fallback
+		return fallback[:min(1, len(fallback))]
+	}
+	return list
+}
+
+// packagesFor returns the Debian packages of the programs that some commands name.
+func packagesFor(commands string) (list []string) {
+	used := strings.FieldsFunc(commands, func(r rune) bool { return strings.ContainsRune(" \t\n;&|()", r) })
+	for _, r := range runtimes {
+		if slices.ContainsFunc(strings.Fields(r.words), func(word string) bool { return slices.Contains(used, word) }) {
 			list = append(list, strings.Fields(r.packages)...)
 		}
 	}

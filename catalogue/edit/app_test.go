@@ -71,6 +71,23 @@ func TestTheSourceFormIsChosenWhereItWorks(t *testing.T) {
 	}
 }
 
+func TestAProgramWithoutAManifestGetsItsRuntimeFromDebian(t *testing.T) {
+	for want, files := range map[string][]string{
+		"gunicorn": {"Procfile", "web: gunicorn app:app\n", "app.py", "def app(environ, start): ...\n"},
+		"php-cli":  {"Procfile", "web: php -S 0.0.0.0:$PORT\n", "index.php", "<?php\n"},
+		"python3":  {"Procfile", "web: python3 -m http.server $PORT\n", "index.html", "hello\n"},
+		"nodejs":   {"Procfile", "web: ./run.sh\n", "run.sh", "#!/bin/sh\nexec node server.js\n", "server.js", ""},
+	} {
+		p := newProject(t)
+		p.write(files...)
+		p.contains(p.change(p.addApp(App{})), "!nothing installs")
+		p.has("graph/Shop/recipe.properties", "packages = "+want)
+	}
+	p := newProject(t)
+	p.write("Procfile", "web: gunicorn app:app\n", "app.py", flaskApp)
+	p.contains(p.change(p.addApp(App{})), "built as an image")
+}
+
 func TestABuildScriptGetsItsTools(t *testing.T) {
 	p := withFlask(t, "build", "#!/bin/sh -e\npython3 -m venv .venv\n")
 	p.contains(p.change(p.addApp(App{})), "to add it: roboconf add postgresql --for Shop", "!nothing installs")
@@ -165,6 +182,9 @@ func TestTheProjectsOwnDockerfileIsBuilt(t *testing.T) {
 	p.has(webRecipe, "build = src\n", "build.files = project", "web = 80\n", "optional:src/.env")
 	p.has(graphFile, "port = 80")
 	p.lacks(dockerfile)
+	p.write("src/Dockerfile", "FROM busybox\nCMD serve\n")
+	p.contains(p.change(p.addApp(App{})), "name that with EXPOSE", "!init")
+	p.has(graphFile, "port = 8080;")
 	p.refuses(p.addApp(App{Start: "serve"}), "names its command itself")
 }
 

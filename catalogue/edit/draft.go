@@ -49,7 +49,7 @@ func read(dir string) (*Draft, error) {
 	d := &Draft{dir: dir, files: newFiles(os.DirFS(dir))}
 	d.before, d.problems = check.Dir(d.files, load.Options{})
 	if d.before.Recipe || !d.before.HasGraph {
-		if HasProgram(d.files) {
+		if FindManifest(d.files, false) != "" {
 			return nil, fmt.Errorf("%s is a project without a model; run there: roboconf init", dir)
 		}
 		return nil, fmt.Errorf("%s is no application; create one with: roboconf new NAME", dir)

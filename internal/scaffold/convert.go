@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/all"
@@ -21,27 +22,12 @@ import (
 
 // Find returns the file that marks a folder as a project: a Compose file, a Dockerfile, a manifest or a Procfile; "" if
 // there is none. Source files alone do not count, because any folder may have some.
-func Find(dir string) string { return cmp.Or(compose.Find(dir), findManifest(dir, false)) }
+func Find(dir string) string {
+	return cmp.Or(compose.Find(dir), edit.FindManifest(os.DirFS(dir), false))
+}
 
 // FindSource is Find for source files, such as app.py or index.html.
-func FindSource(dir string) string { return findManifest(dir, true) }
-
-func findManifest(dir string, weak bool) string {
-	var names []string
-	entries, _ := os.ReadDir(dir) // a folder that cannot be read has none
-	for _, e := range entries {
-		if !e.IsDir() {
-			names = append(names, e.Name())
-		}
-	}
-	p := &detect.Project{Files: names}
-	for _, l := range all.Languages() {
-		if found := p.Glob(l.Manifests...); len(found) > 0 && l.Weak == weak {
-			return found[0]
-		}
-	}
-	return p.First(packages.Procfile)
-}
+func FindSource(dir string) string { return edit.FindManifest(os.DirFS(dir), true) }
 
 // isManifest reports whether a language recognises a file by its name.
 func isManifest(name string) bool {
