@@ -42,19 +42,16 @@ func TestTutorial(t *testing.T) {
 			}
 			return nil
 		}
-		mustRun := func() {
-			if err := run(); err != nil {
-				t.Fatal(err)
-			}
-		}
-		switch {
-		case line == "curl -s "+address: // some seconds later
+		if line == "curl -s "+address { // some seconds later
 			wait.Until(t, line, run)
-		default:
-			mustRun()
+		} else if err := run(); err != nil {
+			t.Fatal(err)
 		}
-		if strings.HasPrefix(line, "roboconf init") {
-			address = fmt.Sprint("localhost:", onFreePort(t, filepath.Join(dir, "roboconf/graph/Web/recipe.properties"), " 8000:"))
+		if line == "roboconf init" {
+			port := onFreePort(t, filepath.Join(dir, "roboconf/graph/Web/recipe.properties"), " 8000:")
+			address = fmt.Sprint("localhost:", port)
+			// So that no registry is asked: nothing listens on port 1, and the base is then the fallback.
+			replaceIn(t, filepath.Join(dir, "roboconf/Dockerfile"), "FROM python:", "FROM 127.0.0.1:1/python:")
 		}
 	}
 	if left, _ := os.ReadDir(u.root); len(typed) < 10 || len(left) > 0 {

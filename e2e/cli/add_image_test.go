@@ -1,0 +1,42 @@
+//go:build e2e
+
+package cli
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/wait"
+)
+
+// add app makes an image of a program in the folder of its model. Its only web process is replaced under load.
+func TestAnAddedImageLosesNoRequest(t *testing.T) {
+	parallel(t, busy)
+	e2e.Docker.Require(t)
+	e2e.StandIns.Require(t)
+	dir, u := filepath.Join(t.TempDir(), "shop"), newUser(t)
+	writeVersion := func(n int) {
+		clitest.Write(t, filepath.Join(dir, "cgi-bin/index.cgi"),
+			fmt.Sprintf("#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\nServed by /web v%d on 80'\n", n))
+	}
+	writeVersion(1)
+	clitest.Write(t, filepath.Join(dir, "Dockerfile"), "FROM busybox\nWORKDIR /site\nCOPY . .\nRUN chmod +x cgi-bin/*\n")
+	clitest.Write(t, filepath.Join(dir, "Procfile"), "web: httpd -f -p 80\nreport: test ! -e graph\n")
+	u.roboconfIn(t, dir, "", "new", "--empty", ".")
+	u.roboconfIn(t, dir, "built as an image", "add", "app", "--cron", "report=0 6 1 1 *")
+	url := fmt.Sprint("http://127.0.0.1:", balancerOnFreePort(t, dir), "/cgi-bin/index.cgi")
+	u.removesAtEnd(t, dir)
+	u.roboconfIn(t, dir, "", "up", "--until", "started")
+	u.roboconfIn(t, dir, "", "run", "shop-report")
+	replaceIn(t, filepath.Join(dir, "graph", "main.graph"), `\z`, "# A comment builds nothing.\n")
+	u.roboconfIn(t, dir, "nothing to do", "up", "--until", "started")
+
+	wait.Until(t, "the page", func() error { return request(t.Context(), url).err })
+	traffic := startTraffic(t, url)
+	writeVersion(2)
+	u.roboconfIn(t, dir, "", "up", "--until", "started")
+	traffic.serves(t, "after the change", version{2, 80}, "/web")
+}
