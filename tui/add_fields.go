@@ -73,9 +73,12 @@ func sourceFolders(snap *workspace.Snapshot) (dirs []string) {
 // appForm returns the form for a source folder. If the application runs that folder already, it proposes the name of
 // that component, so that new lines of the Procfile are added to it.
 func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
-	source := overlay.Field{ID: sourceField, Label: "Source folder", Hint: "the folder of your program; it may be elsewhere"}
+	source := overlay.Field{
+		ID: sourceField, Label: "Source folder", Hint: "the folder of your program; it may be elsewhere",
+	}
 	added := d.Sources()
-	for _, dir := range slices.Concat(sourceFolders(snap), slices.Sorted(maps.Values(added)), strings.Fields(d.UsualSource())) {
+	dirs := slices.Concat(sourceFolders(snap), slices.Sorted(maps.Values(added)), strings.Fields(d.UsualSource()))
+	for _, dir := range dirs {
 		if choice := (overlay.Choice{Value: dir}); !slices.Contains(source.Choices, choice) {
 			source.Choices, source.Value = append(source.Choices, choice), cmp.Or(source.Value, dir)
 		}
@@ -86,10 +89,11 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 			name.Value = component
 		}
 	}
-	form := overlay.Field{ID: formField, Label: "Deployed as", Hint: "by default an image, if it has dependencies", Choices: []overlay.Choice{
+	form := overlay.Field{ID: formField, Label: "Deployed as", Hint: "by default an image, if it has dependencies"}
+	form.Choices = []overlay.Choice{
 		{Value: string(edit.ImageForm), Detail: "with its dependencies; needs containers"},
 		{Value: string(edit.SourceForm), Detail: "with Debian's packages; also for hosts"},
-	}}
+	}
 	f := &addForm{
 		name: edit.AppPackage, title: "Your application", detail: "with its processes, behind a balancer",
 		fields: []overlay.Field{source, name, form}, request: appRequest,
@@ -133,11 +137,13 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 			needs, a.Needs = append(needs, name), append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
 		}
 	}
-	if needs == nil && slices.ContainsFunc(serviceFields, func(f overlay.Field) bool { return strings.TrimSpace(answers[f.ID]) != "" }) {
+	answered := func(f overlay.Field) bool { return strings.TrimSpace(answers[f.ID]) != "" }
+	if needs == nil && slices.ContainsFunc(serviceFields, answered) {
 		needs, a.Needs = []string{noService}, []catalogue.Ref{} // so that none is proposed
 	}
 	args := slices.Concat([]string{edit.AppPackage}, strings.Fields(a.Name), flagWith(sourceField, a.Source),
-		flagWith(formField, string(a.Form)), flagWith("needs", needs...), flagWith(countField, strings.TrimSpace(answers[countField])),
+		flagWith(formField, string(a.Form)), flagWith("needs", needs...),
+		flagWith(countField, strings.TrimSpace(answers[countField])),
 		flagWith(balancerField, a.Balancer), flagWith(packagesField, a.Packages...))
 	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, a) }, args, nil
 }

@@ -39,7 +39,7 @@ type App struct {
 	Form Form
 	// Start and Program are detect.Choices.Start and App; "" for those of the last time.
 	Start, Program string
-	// Needs are facets or packages that it gets a binding of. If that is nil, a new image gets what its drivers suggest.
+	// Needs are facets or packages that it gets a binding of. For nil, a new image gets what its drivers suggest.
 	Needs []catalogue.Ref
 	// Packages are Debian packages besides those that its files suggest.
 	Packages []string
@@ -172,7 +172,8 @@ func (d *Draft) declareApp(p *program) (added []string, err error) {
 			text += "\timports: " + p.component(release) + ".process;\n"
 		}
 		added = append(added, line.name)
-		err = d.declare("%s {\n\textends: %s;\n%s\texports: process = %s%s;\n}\n", name, p.Name, text, line.name, exports)
+		err = d.declare("%s {\n\textends: %s;\n%s\texports: process = %s%s;\n}\n",
+			name, p.Name, text, line.name, exports)
 	}
 	if err == nil && slices.Contains(added, release) {
 		err = d.awaitRelease(p)
@@ -207,7 +208,8 @@ func (d *Draft) awaitRelease(p *program) error {
 	job := p.component(release)
 	for _, line := range p.processes {
 		c := d.graph().Component(p.component(line.name))
-		if line.name == release || slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == job }) {
+		waits := slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == job })
+		if line.name == release || waits {
 			continue
 		}
 		if err := d.apply(refactor.AddEntry(d.Model(), c, "imports", job+".process")); err != nil {
@@ -226,13 +228,15 @@ func (d *Draft) addServices(ctx context.Context, p *program) error {
 			name := string(n.Service)
 			switch found := catalogue.Find(name); {
 			case found == nil:
-				d.note("%s: %s needs %s, which has no package; roboconf init runs its image", p.place(n.At), n.Driver, name)
+				d.note("%s: %s needs %s, which has no package; roboconf init runs its image",
+					p.place(n.At), n.Driver, name)
 			case d.importsFrom(p.Name, found):
 			case p.Form == ImageForm && p.former == "":
 				needs = append(needs, catalogue.Ref{Location: name})
 				d.note("%s: %s suggests %s; --needs none leaves it out", p.place(n.At), n.Driver, name)
 			default:
-				d.note("%s: %s suggests %s; to add it: roboconf add %[3]s --for %s", p.place(n.At), n.Driver, name, p.Name)
+				d.note("%s: %s suggests %s; to add it: roboconf add %[3]s --for %s",
+					p.place(n.At), n.Driver, name, p.Name)
 			}
 		}
 	}

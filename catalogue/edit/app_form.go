@@ -45,7 +45,8 @@ func (d *Draft) formOf(name string) Form {
 
 // library matches the Debian packages of the libraries of a language, by the naming policies of its maintainers, and
 // those of a compiler. Any other line of an Aptfile leaves the dependencies of a program missing.
-var library = regexp.MustCompile(`^(python3|node|ruby|php[\d.]*)-|^lib.*-(java|perl)$|^(golang|rails|gunicorn|uvicorn|celery)`)
+var library = regexp.MustCompile(`^(python3|node|ruby|php[\d.]*)-|^lib.*-(java|perl)$|` +
+	`^(golang|rails|gunicorn|uvicorn|celery)`)
 
 // supplied reports whether the user provides the dependencies of a program in the source form.
 func (p *program) supplied() bool {
@@ -61,7 +62,7 @@ func (p *program) lacksDependencies() bool {
 	if findManifest(p.fsys, false) != "" || slices.ContainsFunc(p.processes, unknown) {
 		return true
 	}
-	// Debian has the programs of the Procfile, such as gunicorn. So only the libraries that Python's code imports count.
+	// Debian has the programs of the Procfile, such as gunicorn. So only the imports of Python's code count.
 	code := slices.DeleteFunc(slices.Clone(p.project.Files), func(name string) bool { return path.Ext(name) != ".py" })
 	alone, err := detect.Describe(all.Languages(), detect.NewProject(p.fsys, code, detect.Choices{Start: "true"}))
 	return err == nil && alone.Installs
@@ -91,9 +92,11 @@ func (p *program) checkForm() error {
 	case p.Form != SourceForm && p.Form != ImageForm:
 		return fmt.Errorf("there is no form %s; choose %s or %s", p.Form, SourceForm, ImageForm)
 	case p.Form == ImageForm && len(p.Packages) > 0:
-		return errors.New("an image gets Debian packages from its Dockerfile; list them in an Aptfile, or use --form source")
+		return errors.New("an image gets Debian packages from its Dockerfile; " +
+			"list them in an Aptfile, or use --form source")
 	case p.Form == SourceForm && p.Start+p.Program != "":
-		return errors.New("the source form runs the lines of its Procfile; write the command there, or use --form image")
+		return errors.New("the source form runs the lines of its Procfile; " +
+			"write the command there, or use --form image")
 	}
 	return nil
 }
@@ -102,8 +105,8 @@ func (p *program) checkForm() error {
 func (d *Draft) noteForm(p *program) {
 	switch {
 	case p.Form == ImageForm && p.former != ImageForm:
-		d.note("%s is built as an image, so it needs containers. For hosts and clouds, name its libraries in an Aptfile, "+
-			"and run: roboconf add app %[1]s --form source", p.Name)
+		d.note("%s is built as an image, so it needs containers. For hosts and clouds, "+
+			"name its libraries in an Aptfile, and run: roboconf add app %[1]s --form source", p.Name)
 	case p.Form == SourceForm && p.lacksDependencies() && !p.supplied() &&
 		!slices.ContainsFunc(d.declaredPackages(p.Name), func(name string) bool {
 			return !slices.Contains(p.runtimePackages(), name) && library.MatchString(name)
@@ -111,8 +114,10 @@ func (d *Draft) noteForm(p *program) {
 		d.note("nothing installs what %s needs: name Debian packages with --packages, or build an image with: "+
 			"roboconf add app %s --form image", path.Join(p.Source, p.project.Manifest), p.Name)
 	case p.Form == SourceForm && p.former != SourceForm:
-		if file := p.project.First(".python-version", ".nvmrc", ".node-version", ".ruby-version", "runtime.txt"); file != "" {
-			d.note("%s is not followed, because the machines get Debian's version; --form image follows it", path.Join(p.Source, file))
+		file := p.project.First(".python-version", ".nvmrc", ".node-version", ".ruby-version", "runtime.txt")
+		if file != "" {
+			d.note("%s is not followed, because the machines get Debian's version; --form image follows it",
+				path.Join(p.Source, file))
 		}
 	}
 }

@@ -65,9 +65,11 @@ func readGenerated(fsys fs.FS, app string) (g generated, err error) {
 	}
 	switch err = json.Unmarshal(data, &g); {
 	case g.Format > generatedFormat:
-		return g, fmt.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf", file, g.Format, generatedFormat)
+		return g, fmt.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
+			file, g.Format, generatedFormat)
 	case err != nil || g.Format < 1 || g.Source == "":
-		return g, fmt.Errorf("read %s: %w; restore it from version control", file, cmp.Or(err, errors.New("it is incomplete")))
+		return g, fmt.Errorf("read %s: %w; restore it from version control",
+			file, cmp.Or(err, errors.New("it is incomplete")))
 	}
 	return g, nil
 }
@@ -199,7 +201,8 @@ func Outdated(ctx context.Context, dir string) string {
 		}
 		p.generated.Bound = d.bound(app, p.generated)
 		if len(merge.Changed(last.texts(app), p.generated.texts(app))) > 0 {
-			return fmt.Sprintf("the model no longer matches the files of %s; update it with: roboconf add app %[1]s", app)
+			return fmt.Sprintf("the model no longer matches the files of %s; "+
+				"update it with: roboconf add app %[1]s", app)
 		}
 	}
 	return ""

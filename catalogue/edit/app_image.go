@@ -28,7 +28,7 @@ import (
 // dockerfileOf returns the name of the generated Dockerfile of an application.
 func dockerfileOf(app string) string { return path.Join("graph", app, "Dockerfile") }
 
-// convert computes the Dockerfile and the recipes of a program as roboconf init does, and adapts them to the application.
+// convert computes the Dockerfile and the recipes of a program as roboconf init does, and adapts them.
 func (d *Draft) convert(ctx context.Context, p *program) error {
 	described, err := p.forImage()
 	if err != nil {
@@ -50,8 +50,9 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 		texts[f.Name] = f.Text
 	}
 	p.generated = generated{
-		Format: generatedFormat, Source: p.Source, Start: p.Start, Program: p.Program, Dockerfile: lines(texts["Dockerfile"]),
-		Recipes: map[string][]string{}, Services: p.services(),
+		Format: generatedFormat, Source: p.Source, Start: p.Start, Program: p.Program,
+		Dockerfile: lines(texts["Dockerfile"]),
+		Recipes:    map[string][]string{}, Services: p.services(),
 	}
 	p.processes = nil
 	for _, s := range app.Services {
@@ -71,7 +72,8 @@ func (p *program) forImage() (*compose.Program, error) {
 	_, noStart := errors.AsType[*detect.NoStartError](p.failure)
 	switch {
 	case p.dockerfile != "" && p.Start+p.Program != "":
-		return nil, fmt.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself", p.dockerfile)
+		return nil, fmt.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself",
+			p.dockerfile)
 	case p.dockerfile != "":
 		p.project = detect.NewProject(p.fsys, p.project.Files, detect.Choices{})
 		p.description = detect.Services(all.Languages(), p.project)
@@ -82,7 +84,8 @@ func (p *program) forImage() (*compose.Program, error) {
 	case p.description == nil && p.processes == nil:
 		return nil, fmt.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
 	case p.description == nil:
-		return nil, fmt.Errorf("%s has no program in a known language; write a Dockerfile there, or use --form source", p.Source)
+		return nil, fmt.Errorf("%s has no program in a known language; "+
+			"write a Dockerfile there, or use --form source", p.Source)
 	}
 	own := *p.description
 	own.Needs = nil
@@ -186,7 +189,7 @@ func (d *Draft) writeImage(p *program) error {
 			has := slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Full() == entry })
 			if line.name == release {
 				property, entry = "exports", "random[secret] "+secret
-				has = slices.ContainsFunc(c.Exports, func(v model.Variable) bool { return strings.HasSuffix("."+v.Name, "."+secret) })
+				has = slices.ContainsFunc(c.Exports, named(secret))
 			}
 			if has {
 				continue
@@ -206,9 +209,14 @@ func (d *Draft) exportPort(p *program) error {
 		return nil
 	}
 	port, _, err := image.ParseWeb(spec.Values[image.KeyWeb])
-	at := slices.IndexFunc(c.Exports, func(v model.Variable) bool { return strings.HasSuffix("."+v.Name, ".port") })
+	at := slices.IndexFunc(c.Exports, named("port"))
 	if err != nil || at < 0 || !c.Exports[at].Value.Set { // the user has taken that over
 		return nil
 	}
 	return d.apply([]source.Edit{{Place: c.Place(c.Exports[at].ValueSpan), With: strconv.Itoa(int(port))}}, nil)
+}
+
+// named returns a function that reports whether a variable has a local name.
+func named(local string) func(model.Variable) bool {
+	return func(v model.Variable) bool { return strings.HasSuffix("."+v.Name, "."+local) }
 }

@@ -58,7 +58,8 @@ func (d *Draft) instantiateWeb(p *program) error {
 	if p.Balancer != NoBalancer && d.hasBackends() { // a balancer would mix the requests of both
 		host := identifier(p.Name) + ".localhost"
 		text = strings.TrimSuffix(text, "}\n") + "\thost: " + host + ";\n}\n"
-		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s", p.Name, host)
+		d.note("the balancer serves another application too, so %s gets only the requests for its host, %s",
+			p.Name, host)
 	}
 	return d.instantiate(machine, text)
 }
@@ -160,7 +161,8 @@ func (d *Draft) schedule(p *program, process string) error {
 		created = machine + "/" + name
 	}
 	create += "create " + p.component(process) + " as " + name + " under " + machine
-	d.create(script, strings.NewReplacer("PATH", created, "CREATE", create, "TASK", machine+"/"+name).Replace(taskCommand))
+	parts := strings.NewReplacer("PATH", created, "CREATE", create, "TASK", machine+"/"+name)
+	d.create(script, parts.Replace(taskCommand))
 	d.create(job, fmt.Sprintf("job-name = %[1]s\ncommand-file-name = %[1]s\ncron = %[2]s\n", command, p.Cron[process]))
 	d.note("%s runs at %s, and with: roboconf run %s", process, p.Cron[process], command)
 	return nil

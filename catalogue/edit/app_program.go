@@ -176,7 +176,8 @@ func (d *Draft) findSource(p *program) (err error) {
 	}
 	from := filepath.FromSlash(cmp.Or(p.Source, d.Sources()[p.Name], d.UsualSource()))
 	if from == "" {
-		return errors.New("the application has no Procfile and no program, also not in src; name its folder with --source")
+		return errors.New("the application has no Procfile and no program, also not in src; " +
+			"name its folder with --source")
 	}
 	if !filepath.IsAbs(from) {
 		from = filepath.Join(p.model, from)
@@ -232,8 +233,8 @@ func (p *program) root() string {
 	return p.model
 }
 
-// FindManifest returns the manifest of a language in a folder, or else its Procfile; "" if it has none. With weak, source
-// files such as app.py count in place of manifests.
+// FindManifest returns the manifest of a language in a folder, or else its Procfile; "" if it has none. With weak,
+// source files such as app.py count in place of manifests.
 func FindManifest(fsys fs.FS, weak bool) string {
 	if name := findManifest(fsys, weak); name != "" || !isFile(fsys, procfile) {
 		return name

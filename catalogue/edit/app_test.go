@@ -47,11 +47,14 @@ func TestTheSourceFormIsChosenWhereItWorks(t *testing.T) {
 		"packages":                 {app: App{Packages: []string{"python3-flask"}}, want: SourceForm},
 		"a script build":           {files: []string{"build", "#!/bin/sh\npython3 -m venv .venv\n"}, want: SourceForm},
 		"a folder build":           {files: []string{"build/notes.txt", "x"}, want: ImageForm},
-		"a script beside a folder": {files: []string{"build/notes.txt", "x", "roboconf-build", "#!/bin/sh\n"}, want: SourceForm},
+		"a script beside a folder": {files: []string{"build/a", "x", "roboconf-build", "#!/bin/sh\n"}, want: SourceForm},
 		"the user's choice":        {app: App{Form: SourceForm}, want: SourceForm},
 		"nothing to install": {
-			files: []string{"requirements.txt", "", "app.py", "import http.server\n", "Procfile", "web: python3 app.py\n"},
-			want:  SourceForm,
+			files: []string{
+				"requirements.txt", "", "app.py", "import http.server\n",
+				"Procfile", "web: python3 app.py\n",
+			},
+			want: SourceForm,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -98,7 +101,8 @@ func TestAnImageHasAComponentForEachProcess(t *testing.T) {
 	p := withFlask(t, "Procfile", "web: gunicorn app:app\nrelease: python app.py\nmail: python mail.py > $LOG\n"+
 		"report: python report.py\nconsole: python\n")
 	said := p.change(p.addApp(App{Count: 2, Cron: map[string]string{"report": "0 6 * * *"}}))
-	p.contains(said, "requirements.txt:2: psycopg2-binary suggests postgresql", "Shop gets sql from /postgresql/server/shop")
+	p.contains(said, "requirements.txt:2: psycopg2-binary suggests postgresql",
+		"Shop gets sql from /postgresql/server/shop")
 	p.has(graphFile, "facets: http-backend;", "process = web, port = 8000", "imports: ShopRelease.process;")
 	p.has(instancesFile, "count: 2;", "instance of HAProxy", "instance of ShopMail {", "!ShopReport", "!ShopConsole")
 	p.has(webRecipe, "build = .\n", "build.dockerfile = graph/Shop/Dockerfile", "build.files = git", "web = 8000",
@@ -106,7 +110,8 @@ func TestAnImageHasAComponentForEachProcess(t *testing.T) {
 	p.has("graph/ShopRelease/recipe.properties", "job = true")
 	p.has("graph/ShopReport/recipe.properties", "job = true", "!restart = always")
 	p.has("graph/ShopMail/recipe.properties", "> $$LOG")
-	p.has("commands/shop-report.commands", "create ShopReportMachine as shop-report\ncreate ShopReport as report under /shop-report")
+	p.has("commands/shop-report.commands",
+		"create ShopReportMachine as shop-report\ncreate ShopReport as report under /shop-report")
 	p.has(dockerfile, "requirements.txt")
 
 	before := p.files()
@@ -156,9 +161,13 @@ func TestAllProcessesShareOneSecret(t *testing.T) {
 
 func TestAnApplicationKeepsItsFormUntilTheUserChooses(t *testing.T) {
 	p := withFlask(t, "requirements.txt", "", "app.py", "", "Procfile", "web: python3 app.py\nreport: python3 app.py\n")
-	p.change(p.addApp(App{Count: 3, Needs: []catalogue.Ref{builtin("sql")}, Cron: map[string]string{"report": "0 6 * * *"}}))
+	p.change(p.addApp(App{
+		Count: 3, Needs: []catalogue.Ref{builtin("sql")},
+		Cron: map[string]string{"report": "0 6 * * *"},
+	}))
 	p.write("requirements.txt", "flask\n")
-	p.contains(p.change(p.addApp(App{})), "nothing installs what requirements.txt needs", "roboconf add app Shop --form image")
+	p.contains(p.change(p.addApp(App{})), "nothing installs what requirements.txt needs",
+		"roboconf add app Shop --form image")
 	p.lacks(dockerfile)
 
 	p.contains(p.change(p.addApp(App{Form: ImageForm})), "Shop gets the form image")

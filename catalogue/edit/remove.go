@@ -162,7 +162,9 @@ func (d *Draft) spare(path string, machine *model.Instance) bool {
 
 // runsTasks reports whether a command names an instance on a machine.
 func (d *Draft) runsTasks(machine string) bool {
-	return slices.ContainsFunc(d.Model().App.Scripts, func(s model.Script) bool { return strings.Contains(s.Text, machine+"/") })
+	return slices.ContainsFunc(d.Model().App.Scripts, func(s model.Script) bool {
+		return strings.Contains(s.Text, machine+"/")
+	})
 }
 
 // madeFor reports whether a component only adds some of these children to the one that it extends.

@@ -167,13 +167,13 @@ func addAppCommand(s streams) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "app [NAME] [--source DIR] [--needs FACET,...]",
 		Short: "Add your own program",
-		Long: "Adds a component for each process of a program: web runs behind a balancer, release before the others, a line of the\n" +
-			"Procfile named in --cron at its times, any other as a worker. Processes get variables such as DATABASE_URL for their\n" +
-			"services. NAME is that of their common component, by default that of the application. Run it again after the lines\n" +
-			"changed.\n" +
-			"\n" +
-			"If Debian's packages are enough, the source is copied to the machines, which may be hosts. Otherwise an image is built\n" +
-			"with the dependencies, as after roboconf init, and the drivers among them suggest the services.",
+		Long: `Adds a component for each process of a program: web runs behind a balancer, release before the
+others, a line of the Procfile named in --cron at its times, any other as a worker. Processes get variables such as
+DATABASE_URL for their services. NAME is that of their common component, by default that of the application. Run it
+again after the lines changed.
+
+If Debian's packages are enough, the source is copied to the machines, which may be hosts. Otherwise an image is built
+with the dependencies, as after roboconf init, and the drivers among them suggest the services.`,
 		Example: "  roboconf add app Shop --source src --needs sql,cache,amqp --count 2\n" +
 			"  roboconf add app --needs mariadb --packages python3-django --cron 'report=0 6 * * *'",
 		Args: cobra.MaximumNArgs(1),
@@ -187,7 +187,7 @@ func addAppCommand(s streams) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.app.Source, "source", "", "folder of the program (default: src, or the application)")
-	f.StringVar((*string)(&o.app.Form), "form", "", "source or image (default: the one that it has, else one that works)")
+	f.StringVar((*string)(&o.app.Form), "form", "", "source or image (default: as it is, else one that works)")
 	f.StringVar(&o.app.Start, "start", "", "command of the web process of an image, if it is not found")
 	f.StringVar(&o.app.Program, "app", "", "which one of several programs of the source runs")
 	f.StringSliceVar(&o.needs, "needs", nil,

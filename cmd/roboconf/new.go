@@ -26,8 +26,8 @@ func newCommand(s streams) *cobra.Command {
 		Long: "Creates the folder NAME with a complete application: one server on one machine, a copy of a sample, or a\n" +
 			"converted Compose file, as roboconf init converts it. What could not be converted is listed, here and in the\n" +
 			"README of the application. The application is named after the folder.\n" +
-			"In the folder of a project, it does what roboconf init does. If that has a Procfile, but no Compose file and\n" +
-			"no Dockerfile, it adds an empty model beside your files, for roboconf add app.",
+			"In the folder of a project, it does what roboconf init does. If that has a Procfile, but no Compose\n" +
+			"file and no Dockerfile, it adds an empty model beside your files, for roboconf add app.",
 		Example: "  roboconf new shop\n  roboconf new .\n  roboconf new shop --from lamp\n  roboconf new shop --from-compose compose.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -51,7 +51,7 @@ func openRecipes(s *subject) *recipes {
 func (r *recipes) component(c *model.Component, installer string) []diag.Problem {
 	dir, ok := r.folderOf(c)
 	// Such a component may have the Dockerfile of its images in its folder.
-	groups := r.onlyGroupsImages(c) && (!ok || dir == c.Name && slices.Equal(r.files[dir], []string{"Dockerfile"}) || len(r.files[dir]) == 0)
+	groups := r.onlyGroupsImages(c) && (len(r.files[dir]) == 0 || slices.Equal(r.files[dir], []string{"Dockerfile"}))
 	if ok && !groups {
 		return r.check(c, installer, dir)
 	}

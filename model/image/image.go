@@ -79,7 +79,7 @@ const (
 	NoHealth = "none"
 
 	// The values of KeyBuildFiles: what the ignore file of the Dockerfile leaves, which is the default, or what git sees.
-	// FilesProject is the first without the files of a model that is in the context itself, which FilesGit leaves out too.
+	// FilesProject is the first without the files of a model in the same folder, which FilesGit leaves out too.
 	FilesDocker  = "dockerignore"
 	FilesGit     = "git"
 	FilesProject = "project"

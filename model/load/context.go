@@ -13,7 +13,8 @@ import (
 // contextOf returns the context of a build that leaves out the files of the model; "" for any other.
 func contextOf(build, files string) string {
 	dir := sourceOf(build)
-	if top, _, _ := strings.Cut(dir, "/"); OutsideSource(top) || files != image.FilesGit && files != image.FilesProject {
+	top, _, _ := strings.Cut(dir, "/")
+	if OutsideSource(top) || files != image.FilesGit && files != image.FilesProject {
 		return ""
 	}
 	return dir
@@ -33,8 +34,8 @@ func (r *Result) projects() []string {
 // SharesFolder reports whether files in the folder of the model may be those of a project, see Stored.
 func (r *Result) SharesFolder() bool { return len(r.projects()) > 0 }
 
-// OwnPaths returns the files of which Owns is true. A folder stands for its files if it has no others. fsys is the folder
-// of the model.
+// OwnPaths returns the files of which Owns is true. A folder stands for its files if it has no others. fsys is the
+// folder of the model.
 func (r *Result) OwnPaths(fsys fs.FS) []string {
 	paths, _ := r.ownPaths(fsys, ".")
 	return paths

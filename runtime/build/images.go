@@ -43,15 +43,17 @@ func (c *component) readImage() (needs []need) {
 		return nil
 	}
 	c.build = &docker.Build{
-		Hidden: []string{c.Source}, Target: c.value(image.KeyTarget), Network: c.value(image.KeyBuildNetwork), Platform: c.platform,
-		Args: map[string]string{}, Secrets: map[string]docker.BuildSecret{}, Contexts: map[string]string{},
+		Hidden: []string{c.Source}, Target: c.value(image.KeyTarget), Network: c.value(image.KeyBuildNetwork),
+		Platform: c.platform,
+		Args:     map[string]string{}, Secrets: map[string]docker.BuildSecret{}, Contexts: map[string]string{},
 	}
 	if c.build.Network == "host" {
 		c.buildReads = append(c.buildReads, "the network")
 	}
 	c.readOptions()
 	c.readDockerfile()
-	if c.build.Context == c.Source && (c.options.git || strings.EqualFold(c.value(image.KeyBuildFiles), image.FilesProject)) {
+	withoutModel := c.options.git || strings.EqualFold(c.value(image.KeyBuildFiles), image.FilesProject)
+	if withoutModel && c.build.Context == c.Source {
 		c.build.Hidden = c.modelPaths()
 	}
 	for _, name := range c.list(image.KeyBuildPass) {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/docker"
@@ -14,11 +15,12 @@ import (
 
 // The model is in the root of a project that has folders with the same names.
 func TestAModelInTheContextIsLeftOut(t *testing.T) {
-	own := []string{"Dockerfile", "commands", "commands/import.py", "output", "output/a", "packages", "packages/ui", "packages/ui/a"}
+	own := strings.Fields("Dockerfile commands commands/import.py output output/a packages packages/ui packages/ui/a")
 	for _, files := range []string{"git", "project"} {
 		f := newFixture(t, texts{"web": "build = .\nbuild.files = " + files}, texts{
 			"roboconf/Dockerfile": "FROM scratch\n", "roboconf/packages/ui/a": "", "roboconf/output/a": "",
-			"roboconf/commands/import.py": "", "roboconf/commands/clean.commands": "stop all /web\n", "roboconf/.roboconf/check": "",
+			"roboconf/commands/import.py": "", "roboconf/commands/clean.commands": "stop all /web\n",
+			"roboconf/.roboconf/check": "",
 		})
 		f.Project = f.Source
 		var err error
@@ -29,7 +31,10 @@ func TestAModelInTheContextIsLeftOut(t *testing.T) {
 		f.engine.inspect = func(b docker.Build) {
 			context, err := dockerfile.Open(b.Context, b.Dockerfile, b.Hidden...)
 			if err == nil {
-				err = context.Walk(".", func(name string, _ fs.DirEntry) error { names = append(names, name); return nil })
+				err = context.Walk(".", func(name string, _ fs.DirEntry) error {
+					names = append(names, name)
+					return nil
+				})
 			}
 			if err != nil {
 				t.Error(err)
