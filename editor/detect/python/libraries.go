@@ -39,6 +39,13 @@ func (p *project) systemPackages() (build, run []string) {
 			build = append(build, "libpq-dev")
 		}
 	}
+	// Beside one old pin there are usually others, for which this version of Python has no wheels.
+	if preferred, old := p.versionOfPins(); old != nil && preferred <= p.version.minor {
+		build = append(build, "g++")
+		if old.name == "psycopg2-binary" && preferred < p.version.minor {
+			build, run = append(build, "libpq-dev"), append(run, "libpq5")
+		}
+	}
 	if len(build) > 0 {
 		build = append(build, "gcc", "libc6-dev")
 	}

@@ -67,7 +67,8 @@ func (p *project) stages() []detect.Stage {
 		detect.Env("PYTHONUNBUFFERED", "1", "VIRTUAL_ENV", venv), detect.If(p.installer.name == "uv", detect.Env("UV_NO_SYNC", "1")))
 	install, source := p.installSteps()
 	if len(build) == 0 {
-		base.Steps = []detect.Step{detect.Apt(run...), user, install, source}
+		hint := detect.If(p.d.Installs, detect.Comment("If a library needs a compiler, write build-essential into an Aptfile."))
+		base.Steps = []detect.Step{detect.Apt(run...), user, hint, install, source}
 		return []detect.Stage{base}
 	}
 	builder := base

@@ -46,6 +46,8 @@ func (p *project) chooseVersion(m manifest) {
 			p.Fail(at, "Python %s does not exist; name a version from 3.%d to 3.%d", v, oldest, newest)
 		} else if !allows(m.Project.Python, v.minor) {
 			p.Warn(at, "Python %s is not %s, as %s demands; change one of them", v, m.Project.Python, pyproject)
+		} else if preferred, old := p.versionOfPins(); old != nil && preferred < v.minor {
+			p.Note(old.at, "%s %s is older than Python %s, and may not work with it; if so, update it", old.name, old.pin, v)
 		}
 		return
 	case parts == nil && text != "":
@@ -127,29 +129,53 @@ func holds(operator string, parts []string, release []int) bool {
 }
 
 // firstReleases has, for libraries that depend on the version of Python, their first release that installs from a wheel
-// and runs on 3.9, 3.10 and so on up to the usual version (their files and changelogs on PyPI).
+// and runs on 3.8, 3.9 and so on up to the usual version (their files and changelogs on PyPI).
 var firstReleases = map[string]string{
-	"django": "2.2 2.2 2.2 3.2 4.1", "flask": "0 1.0 1.0 2.0 2.0", "werkzeug": "0.15.5 0.16 0.16 2.0 2.0",
-	"jinja2": "0 2.11 2.11 2.11 2.11", "markupsafe": "1.1.1 1.1.1 1.1.1 2.0 2.0", "six": "0 0 0 1.16 1.16",
-	"urllib3": "0 1.23 1.23 1.26.5 1.26.5", "sqlalchemy": "0 0 1.3 1.4 2.0.31", "pyyaml": "5.4 6.0 6.0 6.0.1 6.0.2",
-	"psycopg2": "2.8.4 2.8.4 2.9.5 2.9.9 2.9.10", "psycopg2-binary": "2.8.6 2.9.1 2.9.5 2.9.9 2.9.10",
-	"psycopg-binary": "0 0 3.1.4 3.1.12 3.2.3", "asyncpg": "0.21 0.24 0.27 0.29 0.30", "greenlet": "0.4.17 1.1 1.1.3 3.0 3.1",
-	"gevent": "20.9 21.8 22.10 23.9 24.10", "numpy": "1.19.3 1.21.2 1.23.2 1.26 2.1", "pandas": "1.1.3 1.3.4 1.5 2.1.1 2.2.3",
-	"scipy": "1.5.4 1.7.2 1.9.2 1.11.2 1.14.1", "scikit-learn": "0.24 1.0.2 1.1.3 1.3.1 1.5.2",
-	"matplotlib": "3.3.3 3.5 3.6 3.7.3 3.9.2", "pillow": "8.0 8.3.2 9.2 10.0 10.4", "lxml": "4.6 4.6.4 4.9.2 4.9.3 5.3",
-	"pydantic": "0 1.8 1.10 1.10.15 1.10.17", "pydantic-core": "0 0 0 2.10 2.20", "cffi": "1.14.3 1.15 1.15.1 1.16 1.17",
-	"aiohttp": "3.7 3.8 3.8.3 3.9 3.10.5", "uvloop": "0.15 0.16 0.17 0.18 0.21", "httptools": "0.1.2 0.3 0.5 0.6.1 0.6.2",
-	"grpcio": "1.33 1.41 1.49.1 1.59 1.66.2", "backports-zoneinfo": "9 9 9 9 9",
+	"aiohttp":            "0 3.7 3.8 3.8.3 3.9 3.10.5",
+	"asyncpg":            "0 0.21 0.24 0.27 0.29 0.30",
+	"backports-zoneinfo": "0 9 9 9 9 9",
+	"cffi":               "1.13 1.14.3 1.15 1.15.1 1.16 1.17",
+	"django":             "0 2.2 2.2 2.2 3.2 4.1",
+	"flask":              "0 0 1.0 1.0 2.0 2.0",
+	"frozenlist":         "0 0 1.2 1.3.3 1.4.1 1.5",
+	"gevent":             "1.5 20.9 21.8 22.10 23.9 24.10",
+	"greenlet":           "0 0.4.17 1.1 1.1.3 3.0 3.1",
+	"grpcio":             "0 1.33 1.41 1.49.1 1.59 1.66.2",
+	"httptools":          "0 0.1.2 0.3 0.5 0.6.1 0.6.2",
+	"jinja2":             "0 0 2.11 2.11 2.11 2.11",
+	"lxml":               "4.4.1 4.6 4.6.4 4.9.2 4.9.3 5.3",
+	"markupsafe":         "0 1.1.1 1.1.1 1.1.1 2.0 2.0",
+	"matplotlib":         "3.1.2 3.3.3 3.5 3.6 3.7.3 3.9.2",
+	"msgpack":            "0 1.0.1 1.0.3 1.0.5 1.0.6 1.1",
+	"multidict":          "0 5.0 5.2 6.0.3 6.0.5 6.1",
+	"numpy":              "1.17.3 1.19.3 1.21.2 1.23.2 1.26 2.1",
+	"orjson":             "0 3.4.1 3.6.4 3.8.1 3.9.5 3.10.7",
+	"pandas":             "0.25.2 1.1.3 1.3.4 1.5 2.1.1 2.2.3",
+	"pillow":             "6.2.1 8.0 8.3.2 9.2 10.0 10.4",
+	"psycopg-binary":     "0 0 0 3.1.4 3.1.12 3.2.3",
+	"psycopg2":           "2.8.4 2.8.4 2.8.4 2.9.5 2.9.9 2.9.10",
+	"psycopg2-binary":    "2.8.4 2.8.6 2.9.1 2.9.5 2.9.9 2.9.10",
+	"pydantic":           "0 0 1.8 1.10 1.10.15 1.10.17",
+	"pydantic-core":      "0 0 0 0 2.10 2.20",
+	"pyyaml":             "0 5.4 6.0 6.0 6.0.1 6.0.2",
+	"scikit-learn":       "0.22 0.24 1.0.2 1.1.3 1.3.1 1.5.2",
+	"scipy":              "1.3.2 1.5.4 1.7.2 1.9.2 1.11.2 1.14.1",
+	"six":                "0 0 0 0 1.16 1.16",
+	"sqlalchemy":         "0 0 0 1.3 1.4 2.0.31",
+	"urllib3":            "0 0 1.23 1.23 1.26.5 1.26.5",
+	"uvloop":             "0 0.15 0.16 0.17 0.18 0.21",
+	"werkzeug":           "0 0.15.5 0.16 0.16 2.0 2.0",
+	"yarl":               "0 1.6.1 1.7 1.8.2 1.9.3 1.10",
 }
 
 // versionOfPins returns the newest minor version on which the pinned libraries work, and the one that limits it.
 func (p *project) versionOfPins() (minor int, old *library) {
-	const first = 9
+	const first = 8
 	minor = usual
 	for n, l := range p.libraries {
 		releases := strings.Fields(firstReleases[l.name])
 		if l.name == "pydantic" && !before(l.pin, "2") {
-			releases = strings.Fields("2 2 2 2.4 2.8") // it pins pydantic-core
+			releases = strings.Fields("2 2 2 2 2.4 2.8") // it pins pydantic-core
 		}
 		at := slices.IndexFunc(releases, func(release string) bool { return before(l.pin, release) })
 		if at >= 0 && first+at-1 < minor && !strings.Contains(p.LineAt(l.at), "python_version") {
