@@ -100,7 +100,8 @@ func export(name, value string) string {
 // bundleLine adds the authorities of the image to those of the host, because the variables below replace them.
 const bundleLine = `cat "${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}" %s >` + bundleFile + ` 2>/dev/null || :`
 
-const certificateLines = `for roboconf_name in SSL_CERT_FILE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE GIT_SSL_CAINFO PIP_CERT NODE_EXTRA_CA_CERTS; do
+const certificateLines = `for roboconf_name in SSL_CERT_FILE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE \
+	GIT_SSL_CAINFO PIP_CERT NODE_EXTRA_CA_CERTS; do
 	export $roboconf_name=` + bundleFile + `
 done
 export JAVA_TOOL_OPTIONS="-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=` + storePassword +
