@@ -51,8 +51,10 @@ func initCommand(s streams) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&o.From, "from", nil, "the Dockerfile, a manifest such as package.json, or Compose files, which are merged in order")
-	f.StringSliceVar(&o.Needs, "needs", nil, "services in place of those proposed: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
+	f.StringArrayVar(&o.From, "from", nil,
+		"the Dockerfile, a manifest such as package.json, or Compose files, which are merged in order")
+	f.StringSliceVar(&o.Needs, "needs", nil,
+		"services in place of those proposed: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
 	f.StringVar(&o.Start, "start", "", "without a Dockerfile: the command that serves HTTP on $PORT")
 	f.StringVar(&o.App, "app", "", "without a Dockerfile: the one to run of several programs")
 	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")

@@ -12,7 +12,8 @@ import (
 const DataDir = "/home/" + AppUser + "/data"
 
 // databaseFile matches the name of such a file in quotes, in a URL, or as the value of a setting.
-var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database: )(?:\\./)?(/?(?:\\.\\./)*[\\w-][\\w./-]*\\.(?:db|sqlite3?))(?:[\"'`?]|$)")
+var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database: )" +
+	"(?:\\./)?(/?(?:\\.\\./)*[\\w-][\\w./-]*\\.(?:db|sqlite3?))(?:[\"'`?]|$)")
 
 // besideFile matches a line whose path begins at the folder of its file, and not at that of the program.
 var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)

@@ -1,4 +1,4 @@
-// Package detect describes how a project without a Dockerfile is built and started.
+// Package detect describes the image of a project that has no Dockerfile.
 //
 // A Language reads the files of a Project and returns a Description. It reads no clock, network or variable, so the same
 // files give the same Dockerfile. Each language is a package below this one; package all lists them.

@@ -122,7 +122,8 @@ func (p *Project) settleNeeds(d *Description) {
 		}
 	} else if at := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service == MariaDB }); at >= 0 &&
 		slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == PostgreSQL }) {
-		p.Note(d.Needs[at].At, "%s gets no server, because there is PostgreSQL; to choose: roboconf init --needs mariadb", d.Needs[at].Driver)
+		p.Note(d.Needs[at].At, "%s gets no server, because there is PostgreSQL; to choose: roboconf init --needs mariadb",
+			d.Needs[at].Driver)
 		d.Needs = slices.Delete(d.Needs, at, at+1)
 	}
 	p.noteAlternatives(d)

@@ -87,8 +87,8 @@ var mayReach = []importRule{
 	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + conversion + `
 		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
 		editor/workspace internal/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
-	{"cmd/roboconf", "cmd connects everything", world + engine + yaml + cells + `
-		docs/reference github.com/pelletier/go-toml/v2
+	{"cmd/roboconf", "cmd connects everything", world + engine + conversion + cells + `
+		docs/reference
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
 		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
@@ -132,7 +132,7 @@ var mayReach = []importRule{
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/compose", "it reads another format, which only new projects need", language + yaml + `
-		editor/detect github.com/pelletier/go-toml/v2 internal/javaprops internal/shellword`},
+		editor/detect github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 internal/javaprops internal/shellword`},
 	{"editor/detect/...", "a language only reads the files that it is given", language + `
 		editor/detect/... internal/golden internal/shellword github.com/rogpeppe/go-internal
 		github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 golang.org/x/mod go.yaml.in/yaml/v4`},
@@ -140,7 +140,7 @@ var mayReach = []importRule{
 	{"editor/langquery", noScreen, language},
 	{"editor/lsp/...", "the language server does not know the terminal", language + `
 		editor/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy github.com/rivo/uniseg`},
-	{"editor/merge", noScreen, language},
+	{"editor/merge", noScreen, language + "editor/text github.com/rivo/uniseg"},
 	{"editor/names", noScreen, language + "editor/langquery"},
 	{"editor/refactor", "changes are computed from the model only; the caller applies them", language + `
 		editor/langquery editor/names`},
@@ -187,7 +187,8 @@ var mayReach = []importRule{
 	{"internal/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
 	{"internal/resolved", "it reads a model", "model model/source"},
-	{"internal/scaffold", "it writes files, then checks them", language + yaml + `
+	{"internal/scaffold", "it writes files, then checks them", language + conversion + `
+		catalogue catalogue/edit editor/names editor/refactor
 		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/atomicfile
 		internal/javaprops samples editor/merge`},
 	{"internal/secret", leaf, ""},
@@ -201,7 +202,7 @@ var mayReach = []importRule{
 		model/source model/diag internal/i18n`},
 	{"internal/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
-	{"internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + yaml + `
+	{"internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + conversion + `
 		simulator/rehearsal
 		catalogue/... course editor/... internal/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
 		runtime/environment runtime/environment/setup internal/javaprops
@@ -454,7 +455,7 @@ var mayReach = []importRule{
 	{"simulator/trace", inMemory, world},
 	{"simulator/trace/recorded", "it converts records that the caller passes in", apiTypes + "simulator/trace"},
 	{"simulator/whatif", inMemory, world},
-	{"tui/...", screen, world + cells + apiTypes + sourceParts + `
+	{"tui/...", screen, world + cells + apiTypes + sourceParts + conversion + `
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
 		runtime/plan/... editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},

@@ -51,7 +51,8 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 	case len(names) == 1 && isManifest(names[0]):
 		names, manifest = nil, names[0]
 	case len(names) == 1 && isManifest(path.Base(names[0])):
-		return nil, fmt.Errorf("%s belongs to a project of its own; run: roboconf init %s", names[0], filepath.Join(root, path.Dir(names[0])))
+		return nil, fmt.Errorf("%s belongs to a project of its own; run: roboconf init %s",
+			names[0], filepath.Join(root, path.Dir(names[0])))
 	}
 	for _, name := range names {
 		from.Files = append(from.Files, filepath.Join(root, filepath.FromSlash(name)))

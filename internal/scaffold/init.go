@@ -109,7 +109,8 @@ func (o InitOptions) check(app *compose.Application) error {
 // planPackages finds the packages that the program needs, and that init has not added before.
 func (p *Plan) planPackages(old baseline) {
 	for _, b := range p.App.Bindings {
-		if b.Server == "" && (!slices.Contains(old.Packages, b.Service) || slices.Contains(p.baseline.Needs, b.Service) && !p.has(b.Service)) {
+		wantedAgain := slices.Contains(p.baseline.Needs, b.Service) && !p.has(b.Service)
+		if b.Server == "" && (wantedAgain || !slices.Contains(old.Packages, b.Service)) {
 			p.packages = append(p.packages, b.Service)
 		}
 	}

@@ -104,7 +104,8 @@ func (p *project) noteDefault(file, text string) {
 }
 
 // demanded matches the reading of a variable without a default: by os, django-environ, environs or python-decouple.
-var demanded = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:\.\w+)?\(|\bconfig\()["']([A-Z]\w*)["'](?:, *cast=\w+)?[\])]`)
+var demanded = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:\.\w+)?\(|\bconfig\()` +
+	`["']([A-Z]\w*)["'](?:, *cast=\w+)?[\])]`)
 
 // collectStatic returns the line that runs collectstatic in the build, with throwaway values for the variables that the
 // settings demand.

@@ -128,9 +128,11 @@ func (p *project) proposeServices() {
 		}
 		p.d.Need(driver.service, l.name, l.at)
 		// Before 2.1, SQLAlchemy takes psycopg2 for postgresql://, which other libraries understand too.
-		plain := strings.HasSuffix(driver.dialect, "psycopg2") && alchemy != nil && alchemy.name == "sqlalchemy" && before(alchemy.pin, "2.1")
+		plain := strings.HasSuffix(driver.dialect, "psycopg2") &&
+			alchemy != nil && alchemy.name == "sqlalchemy" && before(alchemy.pin, "2.1")
 		if driver.dialect != "" && alchemy != nil && !plain && !p.uses("django") {
-			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": driver.dialect + "://{user}:{password}@{host}:{port}/{database}"}
+			url := driver.dialect + "://{user}:{password}@{host}:{port}/{database}"
+			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": url}
 		} else if driver.service.IsSQL() && (plain || p.uses("dj-database-url", "django-environ")) {
 			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": "{url}"}
 		}

@@ -168,7 +168,8 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 	}
 	for _, m := range p.Search(fromFactory, ".py") {
 		name := strings.TrimSuffix(path.Base(m.At.File), ".py")
-		entry := slices.Contains(usualNames, name) || m.Groups[1] != "" || mainGuard.MatchString(p.Text(m.At.File)) && !strings.Contains(m.At.File, "/")
+		entry := slices.Contains(usualNames, name) || m.Groups[1] != "" ||
+			mainGuard.MatchString(p.Text(m.At.File)) && !strings.Contains(m.At.File, "/")
 		if entry && (m.Groups[1] != "" || runsItself.MatchString(p.Text(m.At.File)) || strings.HasSuffix(name, "sgi")) {
 			targets = append(targets, m.At.File+":"+m.Groups[1]+m.Groups[2])
 		}

@@ -94,9 +94,10 @@ func (p *project) installSteps() (install, source detect.Step) {
 		}
 		lines = append(lines, i.add+detect.Line(strings.Repeat(" %s", len(p.added)), p.added...))
 	}
+	finish := detect.Run(append([]string{i.own}, p.prepare...)...)
 	if i.needsSource {
-		return detect.Steps(detect.Run(i.tool), detect.Copy(".", "."), detect.Run(lines...)), detect.Run(append([]string{i.own}, p.prepare...)...)
+		return detect.Steps(detect.Run(i.tool), detect.Copy(".", "."), detect.Run(lines...)), finish
 	}
 	install = detect.Steps(detect.Run(i.tool), detect.CopyInPlace(i.files...))
-	return detect.Steps(install, detect.Run(lines...)), detect.Steps(detect.Copy(".", "."), detect.Run(append([]string{i.own}, p.prepare...)...))
+	return detect.Steps(install, detect.Run(lines...)), detect.Steps(detect.Copy(".", "."), finish)
 }
