@@ -12,9 +12,10 @@ mark_version Redis "$folder" "$(redis-server --version | sed -E 's/.* v=([0-9]+\
 own_folder redis "$folder"
 
 # A client that leaves out the user of the URL logs in as default. The group admin has CONFIG, ACL SETUSER and SHUTDOWN.
+# The workers of RQ and Bull need CLIENT LIST, which shows only the clients of this consumer.
 read -r hash _ < <(printf '%s' "$password" | sha256sum)
 umask 077
 for name in default "$user"; do
-	echo "user $name on #$hash ~* &* +@all -@admin -migrate"
+	echo "user $name on #$hash ~* &* +@all -@admin -migrate +client|list"
 done >"$ROBOCONF_CONFIG_DIR/users.acl"
 own_folder redis "$ROBOCONF_CONFIG_DIR"
