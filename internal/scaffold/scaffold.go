@@ -28,9 +28,9 @@ func (r InvalidError) Error() string { return r.Message(diag.English) }
 // folders are created in every new project.
 var folders = []string{"descriptor", "graph", "instances", "commands", "rules.autonomic", "probes"}
 
-// GitAttributes is the file .gitattributes of a new model. With core.autocrlf, git would otherwise give each colleague
+// gitAttributes is the file .gitattributes of a new model. With core.autocrlf, git would otherwise give each colleague
 // other bytes, and so another version of every recipe (gitattributes(5)).
-const GitAttributes = "# Line ends are part of the version of a recipe, so they are LF on every system.\n" +
+const gitAttributes = "# Line ends are part of the version of a recipe, so they are LF on every system.\n" +
 	"* text=auto eol=lf\n"
 
 // DefaultSample is what a new application contains by default.
@@ -126,7 +126,7 @@ func create(dir, name string, fill func(dir string) error) error {
 	if err := makeFolders(tmp); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(tmp, ".gitattributes"), []byte(GitAttributes), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(tmp, ".gitattributes"), []byte(gitAttributes), 0o644); err != nil {
 		return err
 	}
 	if err := fill(tmp); err != nil {

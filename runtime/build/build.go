@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/build/mirrors"
@@ -134,7 +135,7 @@ func (p *project) sorted() (list []*component) {
 // load resolves all that needs no image, so that mistakes are reported before a build takes time.
 func load(q Request) (*project, error) {
 	q.Project, q.Source = realPath(q.Project), realPath(q.Source)
-	p := &project{Request: q, tree: workTree(q.Project), components: map[string]*component{}}
+	p := &project{Request: q, tree: gitfiles.WorkTree(q.Project), components: map[string]*component{}}
 	if err := p.readDotenv(); err != nil {
 		return nil, err
 	}

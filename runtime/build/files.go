@@ -30,18 +30,6 @@ func isBelow(dir, name string) bool {
 	return err == nil && filepath.IsLocal(rest)
 }
 
-// workTree returns the work tree of git that has a project, else the project. A home folder does not count, because
-// some users keep their settings in git.
-func workTree(project string) string {
-	home, _ := os.UserHomeDir() // then only the root ends the search
-	for dir := project; dir != filepath.Dir(dir) && dir != realPath(home); dir = filepath.Dir(dir) {
-		if _, err := os.Lstat(filepath.Join(dir, ".git")); err == nil {
-			return dir
-		}
-	}
-	return project
-}
-
 // absolute returns a path of a recipe as a clean, absolute one.
 func (p *project) absolute(name string) string {
 	if home, set := p.Shell("HOME"); set && (name == "~" || strings.HasPrefix(name, "~/")) {
