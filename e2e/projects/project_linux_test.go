@@ -31,6 +31,13 @@ type project struct {
 
 func newProject(t testing.TB, name string) *project {
 	t.Helper()
+	p := newEmptyProject(t, name)
+	p.must(os.CopyFS(p.dir, os.DirFS(filepath.Join("testdata", name))))
+	return p
+}
+
+func newEmptyProject(t testing.TB, name string) *project {
+	t.Helper()
 	e2e.Docker.Require(t)
 	e2e.StandIns.Require(t)
 	top, err := os.MkdirTemp("", "project") // the path of a socket is short
@@ -46,7 +53,7 @@ func newProject(t testing.TB, name string) *project {
 	p.must(listener.Close())
 	p.environ = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(top, "state"), "XDG_CONFIG_HOME="+filepath.Join(top, "config"),
 		"XDG_DATA_HOME="+filepath.Join(top, "data"), "LC_ALL=C", "COMPOSE_BAKE=false")
-	p.must(os.CopyFS(p.dir, os.DirFS(filepath.Join("testdata", name))))
+	p.must(os.Mkdir(p.dir, 0o755))
 	t.Cleanup(func() {
 		if out, code := p.try("roboconf", "down", "--volumes"); code != 0 && t.Failed() {
 			t.Log(out)

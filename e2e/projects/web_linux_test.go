@@ -20,7 +20,7 @@ func TestWebPortIsRelayed(t *testing.T) {
 	p.write("Dockerfile", "FROM busybox\nUSER 1000\n"+
 		"CMD httpd -p 127.0.0.1:9229 -h /bin && exec httpd -f -p 127.0.0.1:5000 -h /etc\n")
 	p.run("roboconf", "init")
-	p.write("roboconf/graph/Web/recipe.properties", fmt.Sprintf("build = .\nports = %d:8000\nweb = 8000\n", p.port))
+	p.write(webRecipe, fmt.Sprintf("build = .\nports = %d:8000\nweb = 8000\n", p.port))
 	if out := p.up(); strings.Count(out, "listens on 127.0.0.1:5000; port 8000 is relayed to it") != 1 {
 		t.Errorf("up does not tell of the relay once:\n%s", out)
 	}

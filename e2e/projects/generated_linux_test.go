@@ -1,0 +1,193 @@
+//go:build e2e
+
+package projects
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/e2e"
+)
+
+const (
+	generatedDockerfile = "roboconf/Dockerfile"
+	webRecipe           = "roboconf/graph/Web/recipe.properties"
+	noMirror            = "http://127.0.0.1:1"
+)
+
+// newSource returns a project without a Dockerfile, whose files are committed unless git ignores them.
+func newSource(t testing.TB, name string, files map[string]string) *project {
+	e2e.Git.Require(t)
+	p := newEmptyProject(t, name)
+	p.must(os.Mkdir(filepath.Join(p.dir, "packages"), 0o755))
+	p.write("packages/x", "committed")
+	p.write(".gitignore", ".env.local\n")
+	p.write(".env.local", "KEY=ignored\n")
+	for name, text := range files {
+		p.write(name, text)
+	}
+	p.run("git", "init", "--quiet")
+	p.run("git", "add", ".")
+	p.run("git", "-c", "user.name=Ann", "-c", "user.email=ann@example.com",
+		"commit", "--quiet", "--no-gpg-sign", "-m", "first")
+	return p
+}
+
+// generate runs init, and publishes the program at a free port.
+func (p *project) generate() string {
+	out := p.run("roboconf", "init")
+	p.replace(webRecipe, `ports = \d+:`, fmt.Sprintf("ports = %d:", p.port))
+	return out
+}
+
+// replace replaces what matches a pattern in a file. There must be a match.
+func (p *project) replace(name, pattern, with string) {
+	p.t.Helper()
+	p.expect(p.read(name), pattern)
+	p.write(name, regexp.MustCompile(pattern).ReplaceAllString(p.read(name), with))
+}
+
+// checkEdits starts a project, then changes a line of its code while some variables keep its installer offline. pages
+// are patterns for the page before and after that.
+func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...string) (firstUp string) {
+	p.t.Helper()
+	p.run("roboconf", "check", "--strict")
+	firstUp = p.up()
+	p.expect(firstUp, fmt.Sprintf("http://127.0.0.1:%d", p.port))
+	p.expect(p.get("/"), pages[0])
+	image := strings.TrimSpace(p.run("docker", "inspect", "--format={{.Image}}", p.container("web")))
+	p.expect(p.run("docker", "run", "--rm", "--network=none", "--entrypoint=sh", image, "-c",
+		"cat packages/x; test -e .env.local || test -e .git || echo , and nothing else"), "^committed, and nothing else\n$")
+
+	p.environ = append(p.environ, offline...)
+	p.replace(code, `"one"`, `"two"`)
+	p.up()
+	p.expect(p.get("/"), pages[1])
+
+	p.write(manifest, p.read(manifest)+"\n\n") // this shows that the installer is offline
+	out, _ := p.try("roboconf", "up", "--until", "started")
+	p.expect(out, generatedDockerfile+`:\d+: build Web`)
+	p.expect(p.get("/"), "^two ")
+	return firstUp
+}
+
+// notRoot matches the id of a user other than root.
+const notRoot = ` as [1-9]\d*`
+
+const flaskRequirements = `blinker==1.9.0
+click==8.1.8
+flask==3.1.0
+gunicorn==23.0.0
+itsdangerous==2.2.0
+jinja2==3.1.6
+markupsafe==3.0.2
+packaging==24.2
+werkzeug==3.1.3
+`
+
+// Nothing listens on port 1, so the base is the fallback.
+func TestPythonWithItsDatabase(t *testing.T) {
+	t.Parallel()
+	p := newSource(t, "python", map[string]string{
+		"requirements.txt": flaskRequirements + "psycopg2-binary==2.9.10\n",
+		"app.py": `import os
+
+import psycopg2
+from flask import Flask
+
+app = Flask(__name__)
+VERSION = "one"
+
+
+@app.get("/")
+def index() -> str:
+    with psycopg2.connect(os.environ["DATABASE_URL"]) as db, db.cursor() as sql:
+        sql.execute("CREATE TABLE IF NOT EXISTS seen (version text PRIMARY KEY)")
+        sql.execute("INSERT INTO seen VALUES (%s) ON CONFLICT DO NOTHING", [VERSION])
+        sql.execute("SELECT string_agg(version, ' ' ORDER BY version) FROM seen")
+        return f"{VERSION} as {os.getuid()} has {sql.fetchone()[0]}"
+`,
+	})
+	p.expect(p.generate(), "postgresql, for psycopg2-binary")
+	p.replace(generatedDockerfile, "FROM python:", "FROM 127.0.0.1:1/python:")
+	pages := [2]string{"^one" + notRoot + " has one$", "^two" + notRoot + " has one two$"}
+	out := p.checkEdits("app.py", "requirements.txt", pages,
+		"PIP_INDEX_URL="+noMirror, "PIP_EXTRA_INDEX_URL="+noMirror, "PIP_RETRIES=0")
+	p.expect(out, "built on Debian 12 with python3")
+}
+
+// The program ignores PORT, and listens on the loopback address.
+func TestNode(t *testing.T) {
+	t.Parallel()
+	const own = `"name": "shop", "engines": {"node": "22"}, "dependencies": {"ms": "2.1.3"}`
+	p := newSource(t, "node", map[string]string{
+		"package.json": `{` + own + `, "scripts": {"start": "node server.js"}}`,
+		"package-lock.json": `{"name": "shop", "lockfileVersion": 3, "requires": true, "packages": {"": {` + own + `},
+"node_modules/ms": {"version": "2.1.3",
+"integrity": "sha512-6FlzubTLZG3J2a/NVCAleEhjzq5oxgHyaCU9yYXvcLsvoVaHJq/s5xXI6/XXP6tz7R9xAOtHnSO/tXtF3WRTlA=="}}}`,
+		"server.js": `const http = require("node:http");
+const ms = require("ms");
+
+const page = ["one", "as", process.getuid(), ms(60000)].join(" ");
+http.createServer((_, response) => response.end(page)).listen(5000, "127.0.0.1");
+`,
+	})
+	p.generate()
+	pages := [2]string{"^one" + notRoot + " 1m$", "^two" + notRoot + " 1m$"}
+	out := p.checkEdits("server.js", "package.json", pages,
+		"NPM_CONFIG_REGISTRY="+noMirror, "NPM_CONFIG_FETCH_RETRIES=0")
+	p.expect(out, "built on node:22-slim", `listens on 127.0.0.1:5000; port \d+ is relayed to it`)
+}
+
+// The program does without net/http, which takes long to compile.
+func TestGo(t *testing.T) {
+	t.Parallel()
+	p := newSource(t, "go", map[string]string{
+		"go.mod": "module example.com/shop\n\ngo 1.24\n\nrequire github.com/mitchellh/go-wordwrap v1.0.1\n",
+		"go.sum": `github.com/mitchellh/go-wordwrap v1.0.1 h1:TLuKupo69TCn6TQSyGxwI1EblZZEsQ0vMlAFQflz0v0=
+github.com/mitchellh/go-wordwrap v1.0.1/go.mod h1:R62XHJLzvMFRBbcrT7m7WgmE1eOyTSsCt+hzestvNj0=
+`,
+		"main.go": `package main
+
+import (
+	"fmt"
+	"net"
+	"os"
+
+	"github.com/mitchellh/go-wordwrap"
+)
+
+func main() {
+	l, err := net.Listen("tcp", ":"+os.Getenv("PORT"))
+	for err == nil {
+		var c net.Conn
+		if c, err = l.Accept(); err == nil {
+			c.Read(make([]byte, 4096))
+			fmt.Fprint(c, "HTTP/1.0 200 OK\r\n\r\n", "one", " as ", os.Getuid(), wordwrap.WrapString(" a b", 2))
+			c.Close()
+		}
+	}
+	panic(err)
+}
+`,
+	})
+	p.generate()
+	p.replace(generatedDockerfile, `FROM golang:\S+`, "FROM "+p.hostGo())
+	pages := [2]string{"^one" + notRoot + " a\nb$", "^two" + notRoot + " a\nb$"}
+	p.checkEdits("main.go", "go.mod", pages, "GOPROXY="+noMirror)
+}
+
+// hostGo returns an image with the Go of this host. It is made much faster than a stand-in.
+func (p *project) hostGo() string {
+	tag := filepath.Base(p.dir) + "-base"
+	cmd := p.command("docker", "build", "--tag", tag, "--file=-", strings.TrimSpace(p.run("go", "env", "GOROOT")))
+	cmd.Stdin = strings.NewReader("FROM debian:bookworm-slim\nCOPY . /usr/local/go\nENV PATH=/usr/local/go/bin:$PATH\n")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		p.t.Fatalf("%v\n%s", err, out)
+	}
+	return tag
+}
