@@ -1,0 +1,3 @@
+require "etc"
+
+PAGE = %("one" as #{Etc.getpwuid.name})

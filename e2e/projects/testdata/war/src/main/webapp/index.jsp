@@ -1,0 +1,1 @@
+"one" as <%= System.getProperty("user.name") %>
