@@ -16,6 +16,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/tui"
@@ -75,9 +76,26 @@ func projectFolder(args []string) string {
 		return root
 	}
 	if len(args) == 0 {
-		return "."
+		return projectAbove()
 	}
 	return dir
+}
+
+// projectAbove returns the nearest project at or above the current folder, within its work tree; "." if there is none.
+func projectAbove() string {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "."
+	}
+	top := gitfiles.WorkTree(dir)
+	for up := "."; ; up, dir = filepath.Join(up, ".."), filepath.Dir(dir) {
+		if scaffold.Find(dir) != "" {
+			return up
+		}
+		if dir == top || dir == filepath.Dir(dir) {
+			return "."
+		}
+	}
 }
 
 func (o initOptions) run(ctx context.Context, s streams, root string) error {
@@ -194,7 +212,13 @@ func offerInit(ctx context.Context, s streams, dir string) (string, error) {
 		if below := projectsBelow(dir); below != nil {
 			return "", fmt.Errorf("this folder has no model, but projects are below it; go to one of: %s", strings.Join(below, ", "))
 		}
-		if file = scaffold.FindSource(dir); file == "" || hasModel(dir) {
+		if hasModel(dir) {
+			return dir, nil
+		}
+		if dir == "." {
+			dir = projectAbove()
+		}
+		if file = cmp.Or(lacksModel(dir), scaffold.FindSource(dir)); file == "" {
 			return dir, nil
 		}
 	}

@@ -227,13 +227,17 @@ func (w *upWriter) change(at string, e feed.Event) {
 		if c := e.Failure.Cause; c.File != "" {
 			printed += "\n" + causeLine(c)
 		}
-		if printed != w.told[e.Path].printed { // a retry often fails with the same output
+		// A retry often fails with the same output, but for its times and process numbers.
+		essence := digits.ReplaceAllString(printed, "")
+		if essence != w.told[e.Path].printed {
 			text += printed
 		}
-		w.told[e.Path] = failed{e.Failure.Time, printed}
+		w.told[e.Path] = failed{e.Failure.Time, essence}
 	}
 	w.print("%s", text)
 }
+
+var digits = regexp.MustCompile(`\d+`)
 
 // toldFor returns the machine for which the reason of the failure of a machine was printed; "" if it is new. A machine
 // that gets another state without a failure makes its reasons new again.

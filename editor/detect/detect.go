@@ -110,6 +110,7 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	p.findSecrets(d)
 	p.readAppJSON(d)
 	p.readAptfile(d)
+	p.provideDotenv(d)
 	p.findData(d)
 	p.settleNeeds(d)
 	if p.settleRelease(d); p.err == nil {

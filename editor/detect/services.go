@@ -128,6 +128,29 @@ func (p *Project) settleNeeds(d *Description) {
 	}
 	p.noteAlternatives(d)
 	slices.SortFunc(d.Needs, func(a, b Need) int { return a.Service.index() - b.Service.index() })
+	if len(d.Needs) > 0 {
+		p.findFixedHosts(d)
+	}
+}
+
+var (
+	// fixedHost matches the address of a server on the same machine. Its group names the server.
+	fixedHost = regexp.MustCompile(`(postgres|mysql|mongodb|redis|amqp)[\w+]*://(?:[^\s@/]*@)?(?:localhost|127\.0\.0\.1)\b`)
+	// hasDefault matches a line in which that address only stands in for a variable.
+	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|\|\||\?\?|\bor\b|default|\$\{\w+:|^\s*(#|//|\*)`)
+)
+
+// findFixedHosts reports code that looks for a service on its own machine, and reads no variable for it.
+func (p *Project) findFixedHosts(d *Description) {
+	for _, m := range p.Search(fixedHost, ".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb", ".php") {
+		s, _ := ServiceNamed(m.Groups[1]) // the pattern has only known names
+		if !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == s }) || hasDefault.MatchString(p.LineAt(m.At)) {
+			continue
+		}
+		if urls := strings.Fields(kinds[s.index()].urls); !slices.ContainsFunc(urls, p.mentions) {
+			p.Warn(m.At, "this looks for %s on localhost, but it runs on a machine of its own; read the address from %s", s, urls[0])
+		}
+	}
 }
 
 // suffixes end the variables for the parts of a URL.

@@ -46,6 +46,22 @@ func (p *Project) readsEnviron(m Match) bool {
 	return strings.Contains(text, "environ"+m.Groups[0]) || strings.Contains(strings.ToLower(text), "env"+strings.ToLower(m.Groups[0]))
 }
 
+// loadsDotenv matches the ways to read .env that fail without that file.
+var loadsDotenv = regexp.MustCompile(`godotenv|--env-file[ =]|loadEnvFile\(|SetConfigFile\("\.env|Dotenv(::|\.load)`)
+
+// provideDotenv adds an empty .env for a program that demands the file. Its variables come by the environment.
+func (p *Project) provideDotenv(d *Description) {
+	commands := strings.Join(p.Commands(), "\n") + d.Start + p.Code("package.json")
+	if p.Has(".env") || !loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
+		text := p.Code(name)
+		return (strings.Contains(text, ".env") || strings.Contains(text, "otenv")) && loadsDotenv.MatchString(text)
+	}) {
+		return
+	}
+	last := &d.Stages[len(d.Stages)-1]
+	last.Steps = append(last.Steps, Comment("The program demands this file. It gets its variables when it starts."), Run("touch .env"))
+}
+
 const appJSON = "app.json"
 
 var variableName = regexp.MustCompile(`^[A-Za-z_]\w*$`)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -206,31 +205,5 @@ func (p *project) usePackage(m manifest) {
 	}
 	if m.BuildSystem != nil || p.Has("setup.py") || len(m.Project.Scripts) > 0 || slices.Contains(m.Project.Dynamic, "dependencies") {
 		i.own = pipInstall + " -e ."
-	}
-}
-
-// wellKnown are the libraries of the modules that a program without a manifest often imports.
-var wellKnown = map[string]string{
-	"flask": "flask", "fastapi": "fastapi", "django": "django", "bottle": "bottle", "aiohttp": "aiohttp", "tornado": "tornado",
-	"streamlit": "streamlit", "requests": "requests", "redis": "redis", "psycopg2": "psycopg2-binary", "pymongo": "pymongo",
-	"pymysql": "pymysql", "sqlalchemy": "sqlalchemy", "flask_sqlalchemy": "flask-sqlalchemy", "flask_cors": "flask-cors",
-	"dotenv": "python-dotenv", "yaml": "pyyaml", "uvicorn": "uvicorn",
-}
-
-var importLine = regexp.MustCompile(`(?m)^(?:from|import) +(\w+)`)
-
-// guessLibraries adds the well-known libraries that a program without a manifest imports.
-func (p *project) guessLibraries() {
-	for _, m := range p.Search(importLine, ".py") {
-		module := m.Groups[1]
-		own := p.Has(module+".py") || p.HasDir(module) || p.Has(path.Join(path.Dir(m.At.File), module+".py"))
-		if name := wellKnown[module]; name != "" && !own && !p.uses(name) {
-			p.declare(name, m.At)
-			p.added = append(p.added, name)
-		}
-	}
-	if len(p.added) > 0 {
-		p.Note(p.libraries[0].at, "no file lists the libraries, so the newest versions are installed of: %s; list them in requirements.txt",
-			strings.Join(p.added, ", "))
 	}
 }

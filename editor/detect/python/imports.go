@@ -1,0 +1,59 @@
+package python
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// wellKnown are the libraries that a program without a manifest often imports, as LIBRARY or MODULE=LIBRARY. The names of
+// others are not guessed, because a library of that name may be a stranger's.
+var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors flask-login flask-migrate flask-sqlalchemy
+	flask-wtf jinja2 numpy pandas pydantic pymongo pymysql redis requests sqlalchemy streamlit tornado uvicorn werkzeug wtforms
+	dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml`)
+
+// standard are the usual modules of the standard library (sys.stdlib_module_names).
+var standard = strings.Fields(`__future__ abc argparse array ast asyncio atexit base64 binascii bisect bz2 calendar cmath cmd
+	codecs collections concurrent configparser contextlib contextvars copy csv ctypes curses dataclasses datetime dbm decimal
+	difflib email enum errno fcntl fnmatch fractions ftplib functools gc getopt getpass gettext glob gzip hashlib heapq hmac html
+	http imaplib importlib inspect io ipaddress itertools json locale logging lzma math mimetypes mmap multiprocessing numbers
+	operator optparse os pathlib pdb pickle pkgutil platform pprint pwd queue random re resource sched secrets select selectors
+	shelve shlex shutil signal smtplib socket socketserver sqlite3 ssl stat statistics string struct subprocess sys sysconfig
+	tarfile tempfile textwrap threading time timeit tkinter tomllib traceback types typing unicodedata unittest urllib uuid
+	warnings wave weakref webbrowser wsgiref xml xmlrpc zipfile zlib zoneinfo`)
+
+var importLine = regexp.MustCompile(`(?m)^(?:from|import) +(\w+)`)
+
+// guessLibraries adds the well-known libraries that a program without a manifest imports, and names the others.
+func (p *project) guessLibraries() {
+	var unknown []string
+	var first detect.Place
+	for _, m := range p.Search(importLine, ".py") {
+		module := m.Groups[1]
+		beside := path.Join(path.Dir(m.At.File), module)
+		at := slices.IndexFunc(wellKnown, func(entry string) bool { return strings.HasPrefix(entry+"=", normal(module)+"=") })
+		switch {
+		case p.Has(module+".py") || p.HasDir(module) || p.Has(beside+".py") || p.HasDir(beside):
+		case slices.Contains(standard, module) || slices.Contains(unknown, module):
+		case at < 0:
+			if unknown = append(unknown, module); len(unknown) == 1 {
+				first = m.At
+			}
+		default:
+			if name := wellKnown[at][strings.Index(wellKnown[at], "=")+1:]; !p.uses(name) {
+				p.declare(name, m.At)
+				p.added = append(p.added, name)
+			}
+		}
+	}
+	if len(p.added) > 0 {
+		p.Note(p.libraries[0].at, "no file lists the libraries, so the newest versions are installed of: %s; "+
+			"list them in requirements.txt", strings.Join(p.added, ", "))
+	}
+	if len(unknown) > 0 {
+		p.Warn(first, "nothing installs %s; list all libraries in requirements.txt", strings.Join(unknown, ", "))
+	}
+}
