@@ -65,11 +65,11 @@ func (c *conversion) write() {
 // components returns the definitions of its component and its machine.
 func (s *service) components(extendsProgram bool) string {
 	var b strings.Builder
-	kind, child := "installer: script", s.component
+	kind := "installer: script"
 	if extendsProgram {
-		kind, child = "extends: "+ProgramComponent, ProgramComponent
+		kind = "extends: " + ProgramComponent
 	}
-	fmt.Fprintf(&b, "\n%s {\n\textends: %s;\n\tchildren: %s;\n}\n", s.machine, machineComponent, child)
+	fmt.Fprintf(&b, "\n%s {\n\textends: %s;\n\tchildren: %s;\n}\n", s.machine, machineComponent, s.component)
 	fmt.Fprintf(&b, "\n%s {\n\t%s;\n\texports: ip", s.component, kind)
 	if s.port > 0 {
 		fmt.Fprintf(&b, ", port = %d", s.port)
