@@ -24,7 +24,7 @@ func conflicts(err error) bool {
 
 // portAdvice is the advice for a port that is in use.
 const portAdvice = "stop the program that uses it, or publish another port with machine.ports; an image has ports in its " +
-	"recipe.properties instead, which roboconf init takes from the Compose file; 0 before the colon chooses a free one"
+	"recipe.properties instead; 0 before the colon chooses a free one"
 
 const noNetwork = "the engine has no free address range for a network: remove unused networks (docker network prune)"
 

@@ -108,7 +108,8 @@ func (c compared) coldStart(p *project, start func()) float64 {
 	began := time.Now()
 	p.write(c.manifest, strings.Replace(c.files[c.manifest], "0.0.0", fmt.Sprint(began.UnixNano()), 1))
 	start()
-	for limit := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+	often := time.Tick(10 * time.Millisecond) // the pauses of package wait grow, and would count against docker run
+	for limit := time.Now().Add(time.Minute); ; <-often {
 		if page, err := p.request("/"); page == "hello" {
 			return time.Since(began).Seconds()
 		} else if time.Now().After(limit) {

@@ -73,7 +73,7 @@ func (f *Record) busyPorts(where platform.Provider, c Plan) (blockers []string) 
 			if claim.Protocol == "tcp" && isBusy(claim.Port) {
 				own = append(own, claim)
 				blockers = append(blockers, fmt.Sprintf("port %d of this host is in use, so %s cannot get it; "+
-					"stop the program that uses it, or publish another port in %s:%d, which roboconf init takes from the Compose file",
+					"stop the program that uses it, or publish another port in %s:%d",
 					claim.Port.Port(), path, spec.File, spec.Lines[image.KeyPorts]))
 			}
 		}
