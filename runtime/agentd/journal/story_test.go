@@ -524,7 +524,7 @@ func TestVersion1(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if data[headLen-1] != 4 {
+		if data[headLen-1] != version {
 			t.Errorf("%s has version %d", name, data[headLen-1])
 		}
 		data[headLen-1] = 1
