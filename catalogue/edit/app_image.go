@@ -119,8 +119,12 @@ func (p *program) adapt(text string, s compose.Service, app *compose.Application
 	if p.dockerfile != "" && p.root() == p.model && below(p.model, p.dir) {
 		text = withKey(text, image.KeyBuildFiles, image.FilesProject)
 	}
-	if len(p.description.Data) > 0 {
-		text = withKey(text, image.KeyVolumes, identifier(p.Name)+"-data:"+detect.DataDir)
+	var volumes []string
+	for _, v := range p.description.Volumes() {
+		volumes = append(volumes, identifier(p.Name)+"-"+v.Name+":"+v.Dir)
+	}
+	if volumes != nil {
+		text = withKey(text, image.KeyVolumes, strings.Join(volumes, ", "))
 	}
 	if p.Cron[s.Name] != "" || slices.Contains(p.tasks, s.Name) {
 		text = withKey(withoutKeys(text, load.KeyRestart), load.KeyJob, "true")

@@ -65,8 +65,11 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 
 	p.environ = append(p.environ, offline...)
 	p.replace(code, `"one"`, `"two"`)
-	p.up()
+	secondUp := p.up()
 	p.expect(p.get("/"), pages[1])
+	if loses := strings.Contains(secondUp, " loses "); loses != strings.Contains(p.read(code), "note.txt") {
+		p.t.Errorf("only a program that writes a file loses one:\n%s", secondUp)
+	}
 
 	p.write(manifest, p.read(manifest)+"\n\n") // this shows that the installer is offline
 	out, _ := p.try("roboconf", "up", "--until", "started")
@@ -132,6 +135,7 @@ func TestNode(t *testing.T) {
 		"server.js": `const http = require("node:http");
 const ms = require("ms");
 
+require("node:fs").writeFileSync("note.txt", "lost");
 const page = ["one", "as", process.getuid(), ms(60000)].join(" ");
 http.createServer((_, response) => response.end(page)).listen(5000, "127.0.0.1");
 `,

@@ -91,9 +91,9 @@ func (c *conversion) addProgram(described Program) error {
 	like.Environment, like.DependsOn = types.MappingWithEquals{}, types.DependsOnConfig{}
 	c.setVariables(&like)
 	c.bindServices(&like)
-	if len(p.Data) > 0 {
-		like.Volumes = []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: "data", Target: detect.DataDir}}
-		c.app.Data = p.Data
+	c.app.Data = p.Data
+	for _, v := range p.Volumes() {
+		like.Volumes = append(like.Volumes, types.ServiceVolumeConfig{Type: types.VolumeTypeVolume, Source: v.Name, Target: literal(v.Dir)})
 	}
 	processes, err := c.readProcesses()
 	if err != nil {

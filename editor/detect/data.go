@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// DataDir is the folder of an image that has the Data of its description. All processes share it as a volume.
+// DataDir is the folder of an image that has the files among the Data of its description. All processes share it as a volume.
 const DataDir = "/home/" + AppUser + "/data"
 
 // databaseFile matches the name of such a file in quotes, in a URL, or as the value of a setting.
@@ -18,34 +18,140 @@ var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database
 // besideFile matches a line whose path begins at the folder of its file, and not at that of the program.
 var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
 
-// findData adds the files of SQLite that the code names, because a new image would lose what they hold.
+// findData adds the files and folders in which the code keeps data, because a new image would lose them.
 func (p *Project) findData(d *Description) {
-	if !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
-		text, _ := p.read(name) // the build may not need it
-		return strings.Contains(strings.ToLower(text), "sqlite")
-	}) {
-		return
-	}
-	for _, m := range p.Search(databaseFile) {
-		name := strings.TrimPrefix(m.Groups[1], "/")
-		if besideFile.MatchString(p.LineAt(m.At)) {
-			name = path.Join(path.Dir(m.At.File), name)
+	add := func(at Place, name string) {
+		folder := name[len(strings.TrimSuffix(name, "/")):]
+		if name = strings.TrimPrefix(name, "/"); besideFile.MatchString(p.LineAt(at)) {
+			name = path.Join(path.Dir(at.File), name)
 		}
-		known := func(have string) bool { return path.Base(have) == path.Base(name) }
-		if filepath.IsLocal(name) && !strings.HasPrefix(name, "django.") && !slices.ContainsFunc(d.Data, known) {
+		name = path.Clean(name) + folder
+		known := func(have string) bool {
+			return path.Base(have) == path.Base(name) || strings.HasSuffix(have, "/") && strings.HasPrefix(name, have)
+		}
+		if filepath.IsLocal(name) && !slices.ContainsFunc(d.Data, known) {
 			d.Data = append(d.Data, name)
+		}
+	}
+	if p.codeHas("upload") {
+		for _, m := range p.Search(uploadFolder) {
+			if dir := joined(m.Groups[1]); !p.hasCode(dir) && !route.MatchString(p.LineAt(m.At)) {
+				add(m.At, dir+"/")
+			}
+		}
+	}
+	if p.codeHas("sqlite") {
+		for _, m := range p.Search(databaseFile) {
+			if !strings.HasPrefix(m.Groups[1], "django.") { // the name of its backend
+				add(m.At, m.Groups[1])
+			}
+		}
+	}
+	for _, name := range p.codeFiles() {
+		if at, file := p.writtenFile(name); file != "" {
+			add(at, file)
 		}
 	}
 }
 
-// keepData returns the step that replaces each file of Data by a link into DataDir. A new volume is filled from the
-// image, so a committed file is its first content.
-func (d *Description) keepData() Step {
-	if len(d.Data) == 0 {
-		return Step{}
+// codeHas reports whether the code has a word, in any case.
+func (p *Project) codeHas(word string) bool {
+	return slices.ContainsFunc(p.codeFiles(), func(name string) bool {
+		return strings.Contains(strings.ToLower(p.Code(name)), word)
+	})
+}
+
+// hasCode reports whether a folder with that path, or with that end, has source files. A volume would hide their changes.
+func (p *Project) hasCode(dir string) bool {
+	dir = "/" + strings.TrimLeft(dir, "./") + "/"
+	return slices.ContainsFunc(p.Files, func(name string) bool {
+		return strings.Contains("/"+name, dir) && codeFile.MatchString(path.Base(name))
+	})
+}
+
+// parts matches the parts of a path before its last one, as they are passed to a function that joins them.
+const parts = `(?:["'][\w./-]+["']\s*[,/]\s*)*`
+
+var (
+	uploadFolder = regexp.MustCompile(`(` + parts + `["'](?:[\w./-]*/)?uploads?/?["'])`)
+	// route matches a line in which such a name is no folder of the disk.
+	route = regexp.MustCompile(`[(=]\s*["']/[\w/-]*uploads?/?["']|["']upload["']|upload_to|url_for|(?i:route|prefix|bucket|collection|table)`)
+	// writes matches the calls that write a whole file. One of its groups is the first argument.
+	writes = regexp.MustCompile(`(?:[wW]riteFile|appendFile)(?:Sync)?\(\s*([^,(\n]+(?:\([^)\n]*\))?),|` +
+		`\bopen\(\s*([^,\n]+),\s*(?:mode=)?["'][wa]|\b(?:FileSync|JSONFile\w*|TinyDB)\(\s*([^,)\n]+)`)
+	dataFile = regexp.MustCompile(parts + `["'][\w./-]+\.(?:jsonl?|csv|pkl|pickle)["']`)
+	// tooling matches the files that only developers run.
+	tooling = regexp.MustCompile(`(?i)script|tool|build|seed|setup|generate|gulp|\.config\.`)
+	word    = regexp.MustCompile(`^\w+$`)
+	notPath = regexp.MustCompile(`["']\s*[,/]\s*["']`)
+)
+
+// joined returns the path of parts in quotes.
+func joined(quoted string) string {
+	return path.Clean(strings.Trim(notPath.ReplaceAllString(quoted, "/"), `"'`))
+}
+
+// writtenFile returns the first file of JSON or CSV that a source file writes, by its name or by a constant; "" for none.
+func (p *Project) writtenFile(source string) (Place, string) {
+	text := p.Code(source)
+	if tooling.MatchString(source) || !slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"},
+		func(end string) bool { return strings.Contains(text, end) }) {
+		return Place{}, ""
 	}
-	return Steps(Comment("Data stays in a volume."), Run(
-		Line("for f in"+strings.Repeat(" %s", len(d.Data)), d.Data...)+Line(`; do at=%s/"${f%/}" to=%s/"$f"`, AppDir, DataDir),
-		`mkdir -p "${at%/*}" "${to%/*}"`, `{ [ ! -e "$at" ] || cp -aT "$at" "$to"; }`, `rm -rf "$at"`,
-		`ln -s "$to" "$at" || exit; done`))
+	for _, call := range writes.FindAllStringSubmatchIndex(text, -1) {
+		argument, offset := text[max(call[2], call[4], call[6]):max(call[3], call[5], call[7])], call[0]
+		if word.MatchString(argument) {
+			if set := regexp.MustCompile(`\b` + argument + `\s*=.*`).FindStringIndex(text); set != nil {
+				argument, offset = text[set[0]:set[1]], set[0]
+			}
+		}
+		if name := dataFile.FindString(argument); name != "" && !strings.Contains(name, "package") {
+			return placeOf(source, text, offset), joined(name)
+		}
+	}
+	return Place{}, ""
+}
+
+// Volume is a named volume of all processes.
+type Volume struct{ Name, Dir string }
+
+var notInVolume = regexp.MustCompile(`[^a-z0-9]+`)
+
+// Volumes returns the volumes for Data: one for all files, and one for each folder. A new volume is filled from the image,
+// so what is committed is its first content.
+func (d *Description) Volumes() (list []Volume) {
+	files, folders := d.splitData()
+	if len(files) > 0 {
+		list = append(list, Volume{"data", DataDir})
+	}
+	for _, dir := range folders {
+		list = append(list, Volume{"data-" + notInVolume.ReplaceAllString(strings.ToLower(dir), "-"), path.Join(AppDir, dir)})
+	}
+	return list
+}
+
+func (d *Description) splitData() (files, folders []string) {
+	for _, name := range d.Data {
+		if dir, is := strings.CutSuffix(name, "/"); is {
+			folders = append(folders, dir)
+		} else {
+			files = append(files, name)
+		}
+	}
+	return files, folders
+}
+
+// keepData returns the steps that create the folders of Data for their user, and replace each file by a link into DataDir.
+func (d *Description) keepData() Step {
+	files, folders := d.splitData()
+	var lines []string
+	for _, dir := range folders {
+		lines = append(lines, Line("mkdir -p %s", path.Join(AppDir, dir)))
+	}
+	if len(files) > 0 {
+		lines = append(lines,
+			Line("for f in"+strings.Repeat(" %s", len(files)), files...)+Line(`; do at=%s/"$f" to=%s/"$f"`, AppDir, DataDir),
+			`mkdir -p "${at%/*}" "${to%/*}"`, `{ [ ! -e "$at" ] || mv "$at" "$to"; }`, `ln -s "$to" "$at" || exit; done`)
+	}
+	return If(len(lines) > 0, Comment("Data stays in volumes."), Run(lines...))
 }

@@ -112,8 +112,9 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	p.readAptfile(d)
 	p.provideDotenv(d)
 	p.findData(d)
+	hasDriver := d.needsSQL()
 	p.settleNeeds(d)
-	if p.settleRelease(d); p.err == nil {
+	if p.settleRelease(d, hasDriver); p.err == nil {
 		_, p.err = d.Dockerfile()
 	}
 	return d, p.err
@@ -145,8 +146,8 @@ func (p *Project) applyProcfile(d *Description) {
 
 // settleRelease keeps the migration that a language found only if the user runs none, and only for a database of the
 // application, because .env may name one with real data.
-func (p *Project) settleRelease(d *Description) {
-	own := len(d.Data) > 0 || slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service.IsSQL() })
+func (p *Project) settleRelease(d *Description, hasDriver bool) {
+	own := d.needsSQL() || len(d.Data) > 0 && !hasDriver
 	switch line := p.Processes[ReleaseProcess]; {
 	case line != "" || slices.ContainsFunc(p.Commands(), migration.MatchString):
 		d.Release = line

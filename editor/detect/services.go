@@ -113,6 +113,10 @@ func (d *Description) Need(s Service, driver string, at Place) {
 	}
 }
 
+func (d *Description) needsSQL() bool {
+	return slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service.IsSQL() })
+}
+
 // settleNeeds replaces the proposals by the user's choice. Of two relational databases it keeps one.
 func (p *Project) settleNeeds(d *Description) {
 	if p.Needs != nil {

@@ -44,7 +44,7 @@ func Summary(app *compose.Application) []string {
 	}
 	lines = append(lines, bindings(app)...)
 	if len(app.Data) > 0 {
-		lines = append(lines, "kept in the volume data: "+strings.Join(app.Data, ", "))
+		lines = append(lines, "kept in volumes: "+strings.Join(app.Data, ", "))
 	}
 	var mounts []string
 	for _, s := range app.Services {

@@ -75,6 +75,24 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []string {
 	return []string{fmt.Sprintf("! a replaced machine keeps only its %s, and its recipes run again: %s", kept, api.Few(losing))}
 }
 
+// writtenNotes names the files that the programs of replaced images have written outside of volumes.
+func (f *Record) writtenNotes(ctx context.Context, where platform.Provider, c Plan) (notes []string) {
+	replacer, is := where.(platform.Replacer)
+	for _, path := range c.Diff.Machines {
+		st, _ := c.Before.Status(path)
+		requested := c.Before.Requested[path]
+		if !is || requested[model.DockerImageID] == "" {
+			continue
+		}
+		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
+		if files, _ := replacer.WrittenFiles(ctx, spec); len(files) > 0 { // the replacement reports an engine that fails
+			notes = append(notes, fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s; "+
+				"to keep such files, add NAME:FOLDER to volumes in its recipe", path, api.Few(files)))
+		}
+	}
+	return notes
+}
+
 // leftVolumeNotes names the volumes that replaced machines leave, because their programs then start without those data.
 func leftVolumeNotes(c Plan) (notes []string) {
 	for m := range platform.Machines(c.from.App) {

@@ -164,6 +164,11 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 // KeepData implements platform.Replacer.
 func (p *Provider) KeepData(k target.Key) error { return p.machines.KeepData(k) }
 
+// WrittenFiles implements platform.Replacer.
+func (p *Provider) WrittenFiles(ctx context.Context, s target.Spec) ([]string, error) {
+	return p.machines.WrittenFiles(ctx, s)
+}
+
 // HasOtherImage implements platform.Replacer.
 func (p *Provider) HasOtherImage(ctx context.Context, s target.Spec) (bool, error) {
 	return p.machines.HasOtherImage(ctx, s)
