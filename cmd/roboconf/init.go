@@ -48,6 +48,11 @@ func initCommand(s streams) *cobra.Command {
 			if cmd.Flags().Changed("port") && o.Port == 0 {
 				return errors.New("--port 0: use a port from 1 to 65535")
 			}
+			for _, flag := range []string{"start", "app"} {
+				if cmd.Flags().Changed(flag) && strings.TrimSpace(cmd.Flag(flag).Value.String()) == "" {
+					return fmt.Errorf("--%s is empty; to forget an earlier one, use --reset", flag)
+				}
+			}
 			return o.run(cmd.Context(), s, projectFolder(args))
 		},
 	}
@@ -58,6 +63,8 @@ func initCommand(s streams) *cobra.Command {
 		"services in place of those proposed: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
 	f.StringVar(&o.Start, "start", "", "without a Dockerfile: the command that serves HTTP on $PORT")
 	f.StringVar(&o.App, "app", "", "without a Dockerfile: the one to run of several programs")
+	f.StringArrayVar(&o.Keep, "keep", nil, "without a Dockerfile: a file or folder in which the program keeps data")
+	f.BoolVar(&o.Reset, "reset", false, "forget the flags of earlier runs")
 	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")
 	completeWords(cmd, "needs", "postgresql", "mariadb", "mongodb", "redis", "memcached", "rabbitmq", "none")
 	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")

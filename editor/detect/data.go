@@ -33,6 +33,18 @@ func (p *Project) findData(d *Description) {
 			d.Data = append(d.Data, name)
 		}
 	}
+	for _, name := range p.Keep {
+		if name = path.Clean(name); !filepath.IsLocal(name) || name == "." {
+			p.Fail(Place{File: "--keep " + name}, "name a file or a folder inside the project")
+		} else if p.hasCode(name) {
+			p.Fail(Place{File: "--keep " + name}, "a volume would hide the changes of its source files; name the files with data")
+		} else if p.HasDir(name) || !p.Has(name) && path.Ext(name) == "" {
+			name += "/"
+		}
+		if !slices.Contains(d.Data, name) {
+			d.Data = append(d.Data, name)
+		}
+	}
 	if p.codeHas("upload") {
 		for _, m := range p.Search(uploadFolder) {
 			if dir := joined(m.Groups[1]); !p.hasCode(dir) && !route.MatchString(p.LineAt(m.At)) {
@@ -77,7 +89,7 @@ var (
 	// route matches a line in which such a name is no folder of the disk.
 	route = regexp.MustCompile(`[(=]\s*["']/[\w/-]*uploads?/?["']|["']upload["']|upload_to|url_for|(?i:route|prefix|bucket|collection|table)`)
 	// writes matches the calls that write a whole file. One of its groups is the first argument.
-	writes = regexp.MustCompile(`(?:[wW]riteFile|appendFile)(?:Sync)?\(\s*([^,(\n]+(?:\([^)\n]*\))?),|` +
+	writes = regexp.MustCompile(`(?:[wW]riteFile|appendFile|writeJson)\w*\(\s*([^,(\n]+(?:\([^)\n]*\))?),|` +
 		`\bopen\(\s*([^,\n]+),\s*(?:mode=)?["'][wa]|\b(?:FileSync|JSONFile\w*|TinyDB)\(\s*([^,)\n]+)`)
 	dataFile = regexp.MustCompile(parts + `["'][\w./-]+\.(?:jsonl?|csv|pkl|pickle)["']`)
 	// tooling matches the files that only developers run.

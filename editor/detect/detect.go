@@ -74,6 +74,8 @@ type Choices struct {
 	App string
 	// Start is the command of the web process.
 	Start string
+	// Keep are more files and folders with data, see Description.Data.
+	Keep []string
 	// Port replaces that of the description.
 	Port uint16
 	// Needs replace the services that are proposed, unless they are nil.

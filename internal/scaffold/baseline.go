@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/compose"
@@ -30,6 +31,7 @@ type baseline struct {
 	Port  uint16   `json:"port,omitempty"`
 	App   string   `json:"app,omitempty"`
 	Start string   `json:"start,omitempty"`
+	Keep  []string `json:"keep,omitempty"`
 	// Needs are the services that the user chose; nil for those that are proposed.
 	Needs []detect.Service `json:"needs,omitzero"`
 	// Packages are those that init has added. It does not add them again.
@@ -84,7 +86,11 @@ func (b baseline) encode() string {
 
 // with returns the choices of the last time, with the new ones.
 func (b baseline) with(root string, o InitOptions) (baseline, error) {
+	if o.Reset {
+		b = baseline{Name: b.Name, Packages: b.Packages}
+	}
 	b.Port, b.App, b.Start = cmp.Or(o.Port, b.Port), cmp.Or(o.App, b.App), cmp.Or(o.Start, b.Start)
+	b.Keep = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Keep, o.Keep))))
 	if b.Format != plainFormat || len(o.From)+len(o.Needs) > 0 || compose.Find(root) == "" {
 		b.Format = baselineFormat
 	}

@@ -26,9 +26,11 @@ type InitOptions struct {
 	From []string
 	// Port is compose.Source.Port.
 	Port uint16
-	// App and Start are those of detect.Choices, and Needs the words of detect.ParseNeeds.
-	App, Start string
-	Needs      []string
+	// App, Start and Keep are those of detect.Choices, and Needs the words of detect.ParseNeeds.
+	App, Start  string
+	Keep, Needs []string
+	// Reset forgets the choices of the last time.
+	Reset bool
 	// LookupEnv returns a variable of the shell.
 	LookupEnv func(name string) (string, bool)
 }
@@ -100,8 +102,8 @@ func (o InitOptions) check(app *compose.Application) error {
 		return fmt.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
 	case len(o.Needs) > 0 && !built:
 		return fmt.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
-	case o.Start+o.App != "" && app.Language == "":
-		return fmt.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself", app.Sources[0])
+	case (o.Start+o.App != "" || len(o.Keep) > 0) && app.Language == "":
+		return fmt.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s", app.Sources[0])
 	}
 	return nil
 }

@@ -80,6 +80,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		p.notes = append(p.notes, c.buildNotes...)
 		lock.Components[name] = template.Locked{Recipe: template.SpecDigest(c.spec), Properties: c.properties()}
 	}
+	p.noteHiddenSource(ctx)
 	if q.Environment != "" {
 		p.noteIgnoredFiles(ctx)
 	}

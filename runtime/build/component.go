@@ -31,6 +31,7 @@ type component struct {
 	health              docker.HealthCheck
 	container           map[string]string // the properties of its machine that need no image
 	folders             []string          // of its anonymous volumes
+	named               []string          // the folders of its named volumes
 	covered             []string          // the folders with any mount
 
 	reads, buildReads []string          // see model.DockerReads

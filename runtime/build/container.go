@@ -92,7 +92,9 @@ func (c *component) readVolumes() {
 			c.folders = append(c.folders, folder)
 			continue
 		}
-		if v.Kind == image.Bind {
+		if v.Kind == image.Named {
+			c.named = append(c.named, folder)
+		} else {
 			if v.Source = c.absolute(v.Source); strings.Contains(v.Source, ":") {
 				c.fail(image.KeyVolumes, "the path %s has a colon, so it cannot be mounted", v.Source)
 			}

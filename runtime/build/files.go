@@ -9,10 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model/image"
 	modelload "github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -137,6 +141,26 @@ func (p *project) noteIgnoredFiles(ctx context.Context) {
 			p.notes = append(p.notes, fmt.Sprintf(
 				"the image of %s takes files that git ignores: %s  .dockerignore keeps them out",
 				c.name, strings.Join(names, ", ")))
+		}
+	}
+}
+
+var sourceFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|rb|php)$`)
+
+// noteHiddenSource names source files below a named volume. The volume keeps their first version, so old code would run.
+func (p *project) noteHiddenSource(ctx context.Context) {
+	for _, c := range p.sorted() {
+		for _, folder := range c.named {
+			inner, below := strings.CutPrefix(folder, c.config.Dir+"/")
+			if !below || !c.options.git {
+				continue
+			}
+			names, _ := gitfiles.List(ctx, filepath.Join(c.build.Context, inner)) // the project may lack that folder
+			if at := slices.IndexFunc(names, sourceFile.MatchString); at >= 0 {
+				p.notes = append(p.notes, fmt.Sprintf("! %s runs the first version of %s, because the volume at %s hides its changes; "+
+					"keep only the files with data, as with: roboconf init --keep FILE  %s",
+					c.name, filepath.Join(inner, names[at]), folder, c.place(image.KeyVolumes)))
+			}
 		}
 	}
 }

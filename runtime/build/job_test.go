@@ -179,3 +179,13 @@ func BenchmarkUnchangedProject(b *testing.B) {
 		})
 	}
 }
+
+func TestAVolumeThatHidesSourceIsNamed(t *testing.T) {
+	f := newFixture(t, texts{"web": generated + "volumes = db:/app/db, uploads:/app/uploads, new:/app/new"},
+		texts{"roboconf/Dockerfile": "FROM scratch\n", "db/db.json": "", "db/store.js": "", "uploads/a.png": ""})
+	f.engine.config.Dir = "/app"
+	notes := strings.Join(f.lock().Notes, "\n")
+	if strings.Count(notes, "hides") != 1 || !strings.Contains(notes, "the first version of db/store.js") {
+		t.Errorf("the notes are: %s", notes)
+	}
+}

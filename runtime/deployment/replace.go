@@ -87,7 +87,7 @@ func (f *Record) writtenNotes(ctx context.Context, where platform.Provider, c Pl
 		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
 		if files, _ := replacer.WrittenFiles(ctx, spec); len(files) > 0 { // the replacement reports an engine that fails
 			notes = append(notes, fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s; "+
-				"to keep such files, add NAME:FOLDER to volumes in its recipe", path, api.Few(files)))
+				"to keep such files, use roboconf init --keep PATH, or volumes in its recipe", path, api.Few(files)))
 		}
 	}
 	return notes
