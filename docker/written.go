@@ -1,39 +1,171 @@
 package docker
 
 import (
+	"archive/tar"
 	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// WrittenFiles returns the data that the program of a machine has written below the folder of its image. The engine
-// lists no changes of volumes (docker container diff).
-func (h *Handler) WrittenFiles(ctx context.Context, s target.Spec) ([]string, error) {
+// writtenSuffix is that of the archive with the files that a program wrote, while its machine is replaced.
+const writtenSuffix = ".written"
+
+// WrittenFiles returns the data that the program of a machine has written below the folder of its image. moved reports
+// whether the next machine gets them.
+func (h *Handler) WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error) {
 	with, _ := h.read(s.Properties) // Check reports errors
 	e, err := h.engine(ctx, with.endpoint)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	there, err := e.machine(ctx, s.Key)
 	if err != nil {
-		return nil, ignoreAbsent(err)
+		return nil, false, ignoreAbsent(err)
 	}
-	config, err := e.Config(ctx, there.Image)
+	files, _, err = there.written(ctx)
+	return files, there.movesFiles(), err
+}
+
+// movesFiles reports whether the image of a container asks for that. A container has the labels of its image.
+func (c inspected) movesFiles() bool { return c.Config.Labels[image.LabelKeepFiles] == "true" }
+
+// written returns the data below the folder of the image, and that folder. The engine lists no changes of volumes
+// (docker container diff).
+func (c inspected) written(ctx context.Context) (files []string, dir string, err error) {
+	config, err := c.engine.Config(ctx, c.Image)
 	if err != nil || strings.Trim(config.Dir, "/") == "" {
-		return nil, err
+		return nil, "", err
 	}
-	diff, err := e.api.ContainerDiff(ctx, there.ID, client.ContainerDiffOptions{})
+	diff, err := c.engine.api.ContainerDiff(ctx, c.ID, client.ContainerDiffOptions{})
 	var mounts []string
-	for _, m := range there.Mounts {
+	for _, m := range c.Mounts {
 		mounts = append(mounts, m.Destination)
 	}
-	return dataAmong(diff.Changes, strings.TrimSuffix(config.Dir, "/")+"/", mounts), err
+	dir = strings.TrimSuffix(config.Dir, "/") + "/"
+	return dataAmong(diff.Changes, dir, mounts), dir, err
+}
+
+// saveWritten copies those data to this host, with the folders above them.
+func (h *Handler) saveWritten(ctx context.Context, c inspected) error {
+	if !c.movesFiles() {
+		return nil
+	}
+	files, dir, err := c.written(ctx)
+	if err != nil || len(files) == 0 {
+		return err
+	}
+	wanted, tops := map[string]bool{}, []string{}
+	for _, file := range files {
+		for name := file; strings.HasPrefix(name, dir); name = path.Dir(name) {
+			if !wanted[name] && path.Dir(name)+"/" == dir {
+				tops = append(tops, name)
+			}
+			wanted[name] = true
+		}
+	}
+	name := h.keptFile(c.key, writtenSuffix)
+	out, err := os.OpenFile(name+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	archive := tar.NewWriter(out)
+	for _, top := range tops {
+		var got client.CopyFromContainerResult
+		if got, err = c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: top}); err != nil {
+			break
+		}
+		err = filterArchive(archive, got.Content, func(head *tar.Header) (bool, error) {
+			head.Name = path.Join(dir, head.Name)
+			return wanted[head.Name] && head.Typeflag != tar.TypeLink, nil
+		})
+		if err = errors.Join(err, got.Content.Close()); err != nil {
+			break
+		}
+	}
+	if err = errors.Join(err, archive.Close(), out.Sync(), out.Close()); err != nil {
+		return errors.Join(err, os.Remove(out.Name()))
+	}
+	return os.Rename(out.Name(), name)
+}
+
+// filterArchive copies the entries of an archive that keep accepts, with the changes that it makes.
+func filterArchive(to *tar.Writer, from io.Reader, keep func(*tar.Header) (bool, error)) error {
+	for in := tar.NewReader(from); ; {
+		head, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		kept := false
+		if err == nil {
+			kept, err = keep(head)
+		}
+		if kept && err == nil {
+			head.Format = tar.FormatPAX
+			if err = to.WriteHeader(head); err == nil {
+				_, err = io.Copy(to, in)
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// restoreWritten copies the data of the machine that a new one replaces into it, unless its image has a newer file. A
+// file that has become a link or a part of a volume goes there.
+func (h *Handler) restoreWritten(ctx context.Context, c inspected) error {
+	saved, err := os.Open(h.keptFile(c.key, writtenSuffix))
+	if errors.Is(err, fs.ErrNotExist) || h.sharedDir == "" {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer saved.Close()
+	h.step("restore the files of the program")
+	// The engine answers no other request about the files of a container during a copy, so the choice comes first.
+	chosen, err := os.CreateTemp(filepath.Dir(saved.Name()), "restore-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(chosen.Name())
+	defer chosen.Close()
+	archive, missing := tar.NewWriter(chosen), map[string]bool{}
+	err = filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
+		if missing[path.Dir(head.Name)] {
+			missing[head.Name] = true
+			return true, nil
+		}
+		got, err := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
+		if err == nil && got.Stat.Mode&fs.ModeSymlink != 0 && head.Typeflag == tar.TypeReg {
+			head.Name = got.Stat.LinkTarget
+			got, err = c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
+		}
+		if missing[head.Name] = absent(err); err != nil {
+			return true, ignoreAbsent(err)
+		}
+		return head.Typeflag == tar.TypeReg && got.Stat.Mode.IsRegular() && !got.Stat.Mtime.Truncate(time.Second).After(head.ModTime), nil
+	})
+	if err = errors.Join(err, archive.Close()); err == nil {
+		_, err = chosen.Seek(0, io.SeekStart)
+	}
+	if err == nil {
+		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: chosen})
+	}
+	return err
 }
 
 // derived matches the paths of what programs write again by themselves: caches, compiled files and logs.

@@ -3,6 +3,7 @@
 package projects
 
 import (
+	"slices"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -65,11 +66,8 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 
 	p.environ = append(p.environ, offline...)
 	p.replace(code, `"one"`, `"two"`)
-	secondUp := p.up()
+	p.up()
 	p.expect(p.get("/"), pages[1])
-	if loses := strings.Contains(secondUp, " loses "); loses != strings.Contains(p.read(code), "note.txt") {
-		p.t.Errorf("only a program that writes a file loses one:\n%s", secondUp)
-	}
 
 	p.write(manifest, p.read(manifest)+"\n\n") // this shows that the installer is offline
 	out, _ := p.try("roboconf", "up", "--until", "started")
@@ -135,16 +133,28 @@ func TestNode(t *testing.T) {
 		"server.js": `const http = require("node:http");
 const ms = require("ms");
 
-require("node:fs").writeFileSync("note.txt", "lost");
-const page = ["one", "as", process.getuid(), ms(60000)].join(" ");
+const fs = require("node:fs");
+const starts = fs.mkdirSync("notes/all", { recursive: true }) ? 0 : fs.readdirSync("notes/all").length;
+fs.writeFileSync("notes/all/" + starts, "");
+fs.appendFileSync("starts.txt", "x");
+const page = ["one", "as", process.getuid(), ms(60000), starts, fs.readFileSync("starts.txt")].join(" ");
 http.createServer((_, response) => response.end(page)).listen(5000, "127.0.0.1");
 `,
 	})
 	p.generate()
-	pages := [2]string{"^one" + notRoot + " 1m$", "^two" + notRoot + " 1m$"}
+	pages := [2]string{"^one" + notRoot + " 1m 0 x$", "^two" + notRoot + " 1m 1 xx$"} // what it wrote is kept
+	online := slices.Clone(p.environ)
 	out := p.checkEdits("server.js", "package.json", pages,
 		"NPM_CONFIG_REGISTRY="+noMirror, "NPM_CONFIG_FETCH_RETRIES=0")
 	p.expect(out, "built on node:22-slim", `listens on 127.0.0.1:5000; port \d+ is relayed to it`)
+
+	p.environ = online
+	p.run("roboconf", "init", "--keep", "starts.txt", "--keep", "notes")
+	p.up()
+	p.expect(p.get("/"), " 2 xxx$")
+	p.run("roboconf", "down")
+	p.up()
+	p.expect(p.get("/"), " 3 xxxx$")
 }
 
 // The program does without net/http, which takes long to compile.

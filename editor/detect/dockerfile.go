@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model/image"
 )
 
 // Every image has the project in AppDir, and runs as AppUser.
@@ -211,7 +212,7 @@ func (d *Description) Dockerfile() (string, error) {
 		}
 		lines = append(lines, Steps(s.Steps...).lines...)
 	}
-	lines = append(lines, Steps(d.keepData(),
+	lines = append(lines, Steps(d.keepData(), instruction("LABEL %s=true", image.LabelKeepFiles),
 		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
 		If(d.Start != "", instruction("CMD %s", array(Command(d.Start))))).lines...)
 	for _, line := range lines {

@@ -160,7 +160,8 @@ func (p *Project) findFixedHosts(d *Description) {
 // suffixes end the variables for the parts of a URL.
 var suffixes = map[string]string{
 	"HOST": "{host}", "HOSTNAME": "{host}", "SERVER": "{host}", "PORT": "{port}", "USER": "{user}", "USERNAME": "{user}",
-	"PASSWORD": "{password}", "PASS": "{password}", "DATABASE": "{database}", "NAME": "{database}", "DB": "{database}",
+	"PASSWORD": "{password}", "PASS": "{password}", "PWD": "{password}", "PASSWD": "{password}",
+	"DATABASE": "{database}", "NAME": "{database}", "DB": "{database}",
 }
 
 // Bindings returns the variables that give a service to the program: the usual URL, those of its framework, and the

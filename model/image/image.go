@@ -15,6 +15,9 @@ import (
 // ModelFolder is the folder in which a project with files of its own has its model. The paths of images start above it.
 const ModelFolder = "roboconf"
 
+// LabelKeepFiles is the label of an image whose program keeps the files that it wrote when its machine is replaced.
+const LabelKeepFiles = "roboconf.keep-files"
+
 // The keys that name the image. Those that end with a dot are followed by a name.
 const (
 	KeyImage        = "image"

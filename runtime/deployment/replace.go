@@ -85,9 +85,12 @@ func (f *Record) writtenNotes(ctx context.Context, where platform.Provider, c Pl
 			continue
 		}
 		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
-		if files, _ := replacer.WrittenFiles(ctx, spec); len(files) > 0 { // the replacement reports an engine that fails
-			notes = append(notes, fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s; "+
-				"to keep such files, use roboconf init --keep PATH, or volumes in its recipe", path, api.Few(files)))
+		files, moved, _ := replacer.WrittenFiles(ctx, spec) // the replacement reports an engine that fails
+		if len(files) > 0 && moved {
+			notes = append(notes, fmt.Sprintf("the next %s gets what its program wrote: %s; down deletes such files, "+
+				"unless they are in a volume: roboconf init --keep PATH", path, api.Few(files)))
+		} else if len(files) > 0 {
+			notes = append(notes, fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s", path, api.Few(files)))
 		}
 	}
 	return notes

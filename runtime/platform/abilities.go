@@ -25,7 +25,8 @@ type Replacer interface {
 	// HasOtherImage reports whether the image that some properties name is not that of their machine any more.
 	HasOtherImage(ctx context.Context, s target.Spec) (bool, error)
 	// WrittenFiles returns the data that the program of an image has written into its own folder, outside of volumes.
-	WrittenFiles(ctx context.Context, s target.Spec) ([]string, error)
+	// moved reports whether the next machine gets them.
+	WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error)
 	// SeesFiles reports whether containers can mount files of this host.
 	SeesFiles() bool
 }

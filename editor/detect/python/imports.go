@@ -12,8 +12,8 @@ import (
 // wellKnown are the libraries that a program without a manifest often imports, as LIBRARY or MODULE=LIBRARY. The names of
 // others are not guessed, because a library of that name may be a stranger's.
 var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors flask-login flask-migrate flask-sqlalchemy
-	flask-wtf jinja2 numpy pandas pydantic pymongo pymysql redis requests sqlalchemy streamlit tornado uvicorn werkzeug wtforms
-	dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml`)
+	flask-wtf jinja2 numpy pandas pydantic pymongo pymysql redis requests sqlalchemy starlette streamlit tornado uvicorn
+	werkzeug wtforms dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml`)
 
 // standard are the usual modules of the standard library (sys.stdlib_module_names).
 var standard = strings.Fields(`__future__ abc argparse array ast asyncio atexit base64 binascii bisect bz2 calendar cmath cmd

@@ -136,7 +136,10 @@ func (p *project) findApplication() bool {
 	}
 	switch {
 	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
-		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", file+":"+object)
+		if object != "app" && object != "create_app()" { // Flask finds these itself, and before 1.0 takes no name after a file
+			file += ":" + object
+		}
+		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", file)
 	case p.uses("alembic") && p.Has("alembic.ini"):
 		p.d.Release = "alembic upgrade head"
 	}

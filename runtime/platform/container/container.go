@@ -165,7 +165,7 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 func (p *Provider) KeepData(k target.Key) error { return p.machines.KeepData(k) }
 
 // WrittenFiles implements platform.Replacer.
-func (p *Provider) WrittenFiles(ctx context.Context, s target.Spec) ([]string, error) {
+func (p *Provider) WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error) {
 	return p.machines.WrittenFiles(ctx, s)
 }
 
