@@ -3,11 +3,11 @@
 package projects
 
 import (
-	"slices"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 

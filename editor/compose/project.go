@@ -93,7 +93,9 @@ func (c *conversion) addProgram(described Program) error {
 	c.bindServices(&like)
 	c.app.Data = p.Data
 	for _, v := range p.Volumes() {
-		like.Volumes = append(like.Volumes, types.ServiceVolumeConfig{Type: types.VolumeTypeVolume, Source: v.Name, Target: literal(v.Dir)})
+		like.Volumes = append(like.Volumes, types.ServiceVolumeConfig{
+			Type: types.VolumeTypeVolume, Source: v.Name, Target: literal(v.Dir),
+		})
 	}
 	processes, err := c.readProcesses()
 	if err != nil {

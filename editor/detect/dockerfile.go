@@ -217,7 +217,8 @@ func (d *Description) Dockerfile() (string, error) {
 		If(d.Start != "", instruction("CMD %s", array(Command(d.Start))))).lines...)
 	for _, line := range lines {
 		if strings.ContainsFunc(line, unicode.IsControl) {
-			return "", fmt.Errorf("a name in the project has a line break or a control character, which a Dockerfile cannot hold: %q", line)
+			return "", fmt.Errorf("a name in the project has a line break or a control character, "+
+				"which a Dockerfile cannot hold: %q", line)
 		}
 	}
 	return strings.Join(lines, "\n") + "\n", nil

@@ -35,8 +35,9 @@ func (p *project) findProgram(m manifest) {
 }
 
 var (
-	webLibraries = strings.Fields("flask fastapi django bottle tornado sanic cherrypy pyramid gradio dash nicegui waitress uvicorn web-py")
-	listens      = regexp.MustCompile(`serve_forever|run_app\(|\.listen\(|start_server\(|websockets\.serve|["']PORT["']`)
+	webLibraries = strings.Fields("flask fastapi django bottle tornado sanic cherrypy pyramid " +
+		"gradio dash nicegui waitress uvicorn web-py")
+	listens = regexp.MustCompile(`serve_forever|run_app\(|\.listen\(|start_server\(|websockets\.serve|["']PORT["']`)
 )
 
 // choose returns one of several programs. If the user wrote the command, there is nothing to choose.
@@ -120,7 +121,8 @@ func (p *project) findApplication() bool {
 	file, object, _ := strings.Cut(p.choose(targets), ":")
 	dir, module := p.moduleOf(file)
 	script := p.Text(file)
-	if at := mainGuard.FindStringIndex(script); at != nil && setsUp.MatchString(script[at[1]:]) && runsItself.MatchString(script[at[1]:]) ||
+	if at := mainGuard.FindStringIndex(script); at != nil && setsUp.MatchString(script[at[1]:]) &&
+		runsItself.MatchString(script[at[1]:]) ||
 		unguardedRun.MatchString(script) {
 		if p.d.Start = detect.Line("python %s", file); p.Start == "" && len(p.Processes) == 0 {
 			p.Note(detect.Place{File: file}, "it runs as a script, with the server that it starts itself, because an import would "+
