@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/wait"
 )
 
 // compared is a project with a Dockerfile as the guides of Docker write it.
@@ -108,14 +109,13 @@ func (c compared) coldStart(p *project, start func()) float64 {
 	began := time.Now()
 	p.write(c.manifest, strings.Replace(c.files[c.manifest], "0.0.0", fmt.Sprint(began.UnixNano()), 1))
 	start()
-	often := time.Tick(10 * time.Millisecond) // the pauses of package wait grow, and would count against docker run
-	for limit := time.Now().Add(time.Minute); ; <-often {
-		if page, err := p.request("/"); page == "hello" {
-			return time.Since(began).Seconds()
-		} else if time.Now().After(limit) {
-			p.t.Fatalf("the page is %q: %v", page, err)
+	wait.Until(p.t, "the page", func() error {
+		if page, err := p.request("/"); page != "hello" {
+			return fmt.Errorf("it is %q: %v", page, err)
 		}
-	}
+		return nil
+	})
+	return time.Since(began).Seconds()
 }
 
 // imageMegabytes returns the size of the image of a container.
