@@ -69,7 +69,9 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 	p.up()
 	p.expect(p.get("/"), pages[1])
 
-	p.write(manifest, p.read(manifest)+"\n\n") // this shows that the installer is offline
+	original := p.read(manifest)
+	defer p.write(manifest, original)    // otherwise a later build would put the changed one into the cache of the engine
+	p.write(manifest, original+"\n\n\n") // this shows that the installer is offline
 	out, _ := p.try("roboconf", "up", "--until", "started")
 	p.expect(out, generatedDockerfile+`:\d+: build Web`)
 	p.expect(p.get("/"), "^two ")
