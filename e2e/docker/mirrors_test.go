@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/pem"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -17,6 +18,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/build"
@@ -62,7 +64,7 @@ func TestMirrorsApplyAndStayInNoImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if p.builder.IsClassic(t.Context()) {
-		t.Skip("the classic builder has no secrets")
+		testenv.Missing(t, "buildx", errors.New("the classic builder has no secrets"))
 	}
 	const password = "password-of-the-team"
 	mirror := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

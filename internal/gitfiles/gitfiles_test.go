@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/roboconf/workbench/internal/testenv"
 )
 
 // write creates files. An entry is NAME, NAME=TEXT or NAME->TARGET.
@@ -34,7 +36,7 @@ func write(t testing.TB, dir string, entries ...string) {
 func runGit(t testing.TB, dir string, args ...string) {
 	t.Helper()
 	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed")
+		testenv.Missing(t, "git", err)
 	}
 	t.Setenv("GIT_CONFIG_GLOBAL", os.DevNull)
 	args = append([]string{"-c", "user.name=Test", "-c", "user.email=test@example.org"}, args...)

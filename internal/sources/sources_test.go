@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/sources"
+	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -60,7 +61,7 @@ func writeModel(t testing.TB, dir, settings string) string {
 func git(t testing.TB, dir string, args ...string) {
 	t.Helper()
 	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("git is not installed")
+		testenv.Missing(t, "git", err)
 	}
 	cmd := exec.CommandContext(t.Context(), "git", append([]string{"-C", dir}, args...)...)
 	if out, err := cmd.CombinedOutput(); err != nil {
