@@ -115,6 +115,24 @@ func ParseWeb(text string) (port uint16, path string, err error) {
 	return uint16(n), "/" + rest, nil
 }
 
+var (
+	forwardForm = regexp.MustCompile(`^([1-9]\d*):(\w[\w.-]*:([1-9]\d*))$`)
+	errForward  = errors.New("is not PORT:HOST:PORT, such as 5432:db:5432")
+)
+
+// ParseForward parses an item of KeyLocalhost: a port of localhost in the container, and the HOST:PORT that it leads to.
+func ParseForward(text string) (port uint16, to string, err error) {
+	m := forwardForm.FindStringSubmatch(text)
+	if m == nil {
+		return 0, "", errForward
+	}
+	local, localErr := strconv.ParseUint(m[1], 10, 16)
+	if _, err := strconv.ParseUint(m[3], 10, 16); err != nil || localErr != nil {
+		return 0, "", errForward
+	}
+	return uint16(local), m[2], nil
+}
+
 // cutLast cuts a text at its last colon. after is the whole text if there is none.
 func cutLast(text string) (before, after string) {
 	at := strings.LastIndexByte(text, ':')

@@ -62,6 +62,7 @@ const (
 	KeyRestart             = "restart"
 	KeyWeb                 = "web" // see ParseWeb
 	KeyWebHost             = "web.host"
+	KeyLocalhost           = "localhost" // see ParseForward
 )
 
 // The keys of the container.

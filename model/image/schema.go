@@ -38,6 +38,7 @@ func Keys() []properties.Key {
 		key(KeyHealthStartInterval, duration),
 		key(KeyFile, source(FromFile, FromVariable, FromText)), key(KeyFileOwner, User), key(KeyFileMode, mode),
 		key(KeyStartAfter, nil), key(KeyVariableFiles, nil), key(KeyWeb, web), key(KeyWebHost, word),
+		key(KeyLocalhost, each(forward)),
 		key(KeyPorts, each(port)), key(KeyVolumes, each(volume)), key(KeyHostname, word), key(KeyAliases, each(word)),
 		key(KeyLabel, nil), key(KeyOption, nil),
 	}
@@ -137,6 +138,13 @@ func port(value string) (string, *properties.Invalid) {
 func web(value string) (string, *properties.Invalid) {
 	if _, _, err := ParseWeb(value); err != nil {
 		return invalid(diag.Say("write a port, which a path may follow, such as 8000 or 8000/health"))
+	}
+	return value, nil
+}
+
+func forward(value string) (string, *properties.Invalid) {
+	if _, _, err := ParseForward(value); err != nil {
+		return invalid(diag.Say("write PORT:HOST:PORT, such as 5432:db:5432"))
 	}
 	return value, nil
 }

@@ -51,6 +51,7 @@ func (c *component) readProgram() {
 	c.readEnv()
 	c.readHealth()
 	c.readWeb()
+	c.readLocalhost()
 	for _, name := range c.names(image.KeyFile) {
 		p.Files = append(p.Files, c.file(name))
 	}
@@ -131,6 +132,21 @@ func (c *component) readWeb() {
 		c.fail(image.KeyWebHost, "%q is no host name, such as shop.example.com", host)
 	}
 	c.program.Web, c.program.Ports = &program.Web{Port: port, Path: page, Host: host}, append(c.program.Ports, port)
+}
+
+func (c *component) readLocalhost() {
+	for _, item := range c.list(image.KeyLocalhost) {
+		port, to, err := image.ParseForward(item)
+		if err != nil {
+			c.fail(image.KeyLocalhost, "%q %w", item, err)
+		} else if c.program.Localhost[port] != "" || slices.Contains(c.program.Ports, port) {
+			c.fail(image.KeyLocalhost, "the port %d has another use in this container", port)
+		}
+		if c.program.Localhost == nil {
+			c.program.Localhost = map[uint16]string{}
+		}
+		c.program.Localhost[port] = to
+	}
 }
 
 // number parses a number without a sign that has at most some bits.

@@ -46,6 +46,7 @@ func imageTexts() map[string]i18n.Text {
 		image.KeyStartAfter:          "Imported components that only have to run, not to be ready.",
 		image.KeyWeb:                 "The port of the container that should serve HTTP. A path may follow: `8000/health`.",
 		image.KeyWebHost:             "The host name that visitors use, for the check of `web`. The default is `127.0.0.1`.",
+		image.KeyLocalhost:           "Ports of `localhost` in the container that lead to other machines: `5432:db:5432`.",
 		image.KeyPorts:               "Published ports, as in Compose: `8080:80`.",
 		image.KeyVolumes:             "Mounts and volumes, as in Compose: `./src:/app`, `data:/var/lib/db`.",
 		image.KeyHostname:            "The host name in the container.",

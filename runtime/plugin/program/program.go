@@ -45,6 +45,8 @@ type Program struct {
 	Ports []uint16 `json:"ports,omitempty"`
 	Files []File   `json:"files,omitempty"`
 	Web   *Web     `json:"web,omitempty"`
+	// Localhost has the HOST:PORT to which the agent relays a port of the loopback addresses.
+	Localhost map[uint16]string `json:"localhost,omitempty"`
 }
 
 // Web says how a program should serve HTTP. The agent relays the port to where the program really listens.

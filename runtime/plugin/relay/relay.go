@@ -1,4 +1,4 @@
-// Package relay passes TCP connections on to another address of the same machine.
+// Package relay passes TCP connections on to another address.
 package relay
 
 import (
@@ -21,12 +21,15 @@ const (
 // Relay is a set of listening sockets with their connections. The zero value has none.
 type Relay struct {
 	mu        sync.Mutex
-	target    netip.AddrPort
+	connect   connector
 	listeners map[netip.AddrPort]*net.TCPListener
 	links     map[*link]bool
 	accepting sync.WaitGroup
 	copying   sync.WaitGroup
 }
+
+// connector opens the connection for a client that has called an address.
+type connector func(ctx context.Context, called netip.Addr) (*net.TCPConn, error)
 
 // link is the connection of one client.
 type link struct {
@@ -34,12 +37,36 @@ type link struct {
 	answered chan struct{} // closed when the client has been sent all that the target wrote
 }
 
-// Listen makes the relay listen at exactly these addresses. It returns an error unless those of IPv4 could be opened;
-// one of IPv6 may be tentative, or belong to a target that accepts only IPv6 (ipv6(7), IPV6_V6ONLY).
-func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) (err error) {
+// Listen makes exactly these addresses lead to one of the same machine. It returns an error unless those of IPv4 could
+// be opened; one of IPv6 may be tentative, or belong to a target that accepts only IPv6 (ipv6(7), IPV6_V6ONLY).
+func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error {
+	return r.listen(addresses, func(ctx context.Context, called netip.Addr) (*net.TCPConn, error) {
+		// Programs trust clients with a loopback address, so the connection comes from the address that the client called.
+		var from netip.AddrPort
+		if called.Is4() == target.Addr().Is4() {
+			from = netip.AddrPortFrom(called, 0)
+		}
+		server, err := dial(ctx, from, target.String())
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			r.Pause() // balancers try another server after a refusal, but not after a reset
+		}
+		return server, err
+	})
+}
+
+// Forward makes a port of the loopback addresses lead to the HOST:PORT of another machine. The name is resolved for each
+// connection, because that machine may be replaced.
+func (r *Relay) Forward(port uint16, to string) error {
+	addresses := []netip.AddrPort{
+		netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port), netip.AddrPortFrom(netip.IPv6Loopback(), port),
+	}
+	return r.listen(addresses, func(ctx context.Context, _ netip.Addr) (*net.TCPConn, error) { return dial(ctx, netip.AddrPort{}, to) })
+}
+
+func (r *Relay) listen(addresses []netip.AddrPort, connect connector) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.target = target
+	r.connect = connect
 	if r.listeners == nil {
 		r.listeners, r.links = map[netip.AddrPort]*net.TCPListener{}, map[*link]bool{}
 	}
@@ -106,11 +133,11 @@ func (r *Relay) accept(listener *net.TCPListener) {
 		ctx, cancel := context.WithCancel(context.Background())
 		l := &link{cancel, make(chan struct{})}
 		r.mu.Lock()
-		target := r.target
+		connect := r.connect
 		r.links[l] = true
 		r.mu.Unlock()
 		r.copying.Go(func() {
-			r.serve(ctx, client, target, l.answered)
+			serve(ctx, client, connect, l.answered)
 			cancel()
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -120,18 +147,10 @@ func (r *Relay) accept(listener *net.TCPListener) {
 }
 
 // serve copies both directions of a connection until both have ended.
-func (r *Relay) serve(ctx context.Context, client *net.TCPConn, target netip.AddrPort, answered chan struct{}) {
+func serve(ctx context.Context, client *net.TCPConn, connect connector, answered chan struct{}) {
 	defer client.Close()
-	// Programs trust clients with a loopback address, so the connection comes from the address that the client called.
-	var from netip.AddrPort
-	if called := client.LocalAddr().(*net.TCPAddr).AddrPort().Addr().Unmap(); called.Is4() == target.Addr().Is4() {
-		from = netip.AddrPortFrom(called, 0)
-	}
-	server, err := dial(ctx, from, target)
+	server, err := connect(ctx, client.LocalAddr().(*net.TCPAddr).AddrPort().Addr().Unmap())
 	if err != nil {
-		if errors.Is(err, syscall.ECONNREFUSED) {
-			r.Pause() // balancers try another server after a refusal, but not after a reset
-		}
 		reset(client)
 		close(answered)
 		return
@@ -154,12 +173,12 @@ func (r *Relay) serve(ctx context.Context, client *net.TCPConn, target netip.Add
 }
 
 // dial connects from an address, or from any if that one is not valid.
-func dial(ctx context.Context, from, to netip.AddrPort) (*net.TCPConn, error) {
+func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, error) {
 	d := net.Dialer{Control: lateSourcePort}
 	if from.IsValid() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(from)
 	}
-	c, err := d.DialContext(ctx, "tcp", to.String())
+	c, err := d.DialContext(ctx, "tcp", to)
 	if err != nil {
 		return nil, err
 	}

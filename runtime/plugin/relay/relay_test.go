@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -120,6 +121,24 @@ func TestClosedTargetClosesThePort(t *testing.T) {
 	if err := b.listen(); err != nil {
 		t.Fatal(err)
 	}
+	b.connect()
+}
+
+func TestForwardOutlivesItsServer(t *testing.T) {
+	b := newBed(t)
+	to := b.target.Addr().String()
+	if err := errors.Join(b.Forward(b.at.Port(), strings.Replace(to, "127.0.0.1", "localhost", 1)), b.target.Close()); err != nil {
+		t.Fatal(err)
+	}
+	first, err := b.dial()
+	if err == nil {
+		_, err = io.ReadAll(first)
+		_ = first.Close()
+	}
+	if !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("without the server, a client gets %v", err)
+	}
+	b.target = must(net.Listen("tcp", to)).(*net.TCPListener)
 	b.connect()
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/program"
+	"github.com/roboconf/workbench/runtime/plugin/relay"
 )
 
 // image is the program of a container image, with what it gets on this machine.
@@ -41,6 +42,9 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	if err != nil {
 		return err
 	}
+	if err := s.forward(p.Localhost); err != nil {
+		return err
+	}
 	account, err := program.LookUp(os.DirFS("/"), p.User)
 	if err != nil {
 		return err
@@ -58,6 +62,19 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 		Env: want.Env, Dir: want.Dir, UID: account.UID, GID: account.GID,
 		Groups: append(account.Groups, addedGroups(added)...),
 	}}
+	return nil
+}
+
+// forward opens the ports of localhost that lead to other machines. They stay open as long as the agent runs.
+func (s *Supervisor) forward(ports map[uint16]string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for port, to := range ports {
+		s.local[port] = cmp.Or(s.local[port], &relay.Relay{})
+		if err := s.local[port].Forward(port, to); err != nil {
+			return fmt.Errorf("relay localhost:%d to %s: %w", port, to, err)
+		}
+	}
 	return nil
 }
 

@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/files"
 	"github.com/roboconf/workbench/runtime/plugin/packages"
 	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/relay"
 	"github.com/roboconf/workbench/runtime/plugin/script"
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
@@ -63,14 +64,15 @@ type Supervisor struct {
 	overflows atomic.Int64 // of listen queues, at the end of the last drain
 
 	mu      sync.Mutex
-	watched map[string]*service  // by path
-	webs    map[string]webMemory // by path
+	watched map[string]*service     // by path
+	webs    map[string]webMemory    // by path
+	local   map[uint16]*relay.Relay // see program.Program.Localhost
 }
 
 // New returns a supervisor that watches no service yet.
 func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
-	s := &Supervisor{o: o, watched: map[string]*service{}, webs: map[string]webMemory{}}
+	s := &Supervisor{o: o, watched: map[string]*service{}, webs: map[string]webMemory{}, local: map[uint16]*relay.Relay{}}
 	s.overflows.Store(listenOverflows())
 	return s
 }
@@ -315,6 +317,11 @@ func (s *Supervisor) Close(end bool) (err error) {
 	}
 	for path := range s.watched {
 		s.forget(path).release()
+	}
+	now, cancel := context.WithCancel(context.Background())
+	cancel()
+	for _, r := range s.local {
+		r.Close(now)
 	}
 	return err
 }
