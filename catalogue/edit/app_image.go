@@ -89,6 +89,12 @@ func (p *program) forImage() (*compose.Program, error) {
 	}
 	own := *p.description
 	own.Needs = nil
+	for _, n := range p.description.Needs {
+		if n.Local != nil { // a package has a random password
+			p.project.Warn(n.Local.At, "this looks for %s on localhost, but it runs on a machine of its own; read the address from %s",
+				n.Service, n.Service.URLVariable())
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(own.Env)) {
 		if strings.HasPrefix(own.Env[name], detect.Secret) {
 			// Each instance gets its own random value, so all take that of the release, which has only one.

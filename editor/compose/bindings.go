@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -19,8 +20,12 @@ type Binding struct {
 	detect.Need
 	// Server is the service of the application that provides it; "" if its package must be added for ProgramComponent.
 	Server string
+	// Added is set if that service is no part of the Compose file.
+	Added bool
 	// Variables are sorted.
 	Variables []string
+	// Addresses are those at which the program reaches the server on its own machine, such as localhost:5432.
+	Addresses []string
 }
 
 // ProgramComponent is the component that all processes of the program extend.
@@ -118,7 +123,7 @@ func isCompanion(image string) bool {
 		func(word string) bool { return strings.Contains(image, word) })
 }
 
-// bindServices gives the program its services: those of the Compose file, an image of MongoDB, or packages.
+// bindServices gives the program its services: those of the Compose file, images, or packages.
 func (c *conversion) bindServices(like *types.ServiceConfig) {
 	p := c.program
 	for _, need := range p.Needs {
@@ -128,8 +133,8 @@ func (c *conversion) bindServices(like *types.ServiceConfig) {
 				b.Server = name
 			}
 		}
-		if b.Server == "" && need.Service.Facet() == "" {
-			b.Server = c.addMongoDB()
+		if b.Added = b.Server == "" && (need.Service.Facet() == "" || need.Local != nil); b.Added {
+			b.Server = c.addServer(need.Service, *cmp.Or(need.Local, &detect.Local{}))
 		}
 		value := need.Service.Imported
 		if b.Server == "" {
@@ -137,6 +142,7 @@ func (c *conversion) bindServices(like *types.ServiceConfig) {
 		} else {
 			value = c.served(need.Service, c.project.Services[b.Server])
 			like.DependsOn[b.Server] = types.ServiceDependency{Condition: types.ServiceConditionHealthy, Required: true}
+			c.relayServer(&b)
 		}
 		variables := p.Bindings(p.Project, need.Service)
 		b.Variables = sortedKeys(variables)
@@ -145,15 +151,6 @@ func (c *conversion) bindServices(like *types.ServiceConfig) {
 		}
 		c.app.Bindings = append(c.app.Bindings, b)
 	}
-}
-
-// addMongoDB adds a server that only the machines of the application reach, and returns its name.
-func (c *conversion) addMongoDB() string {
-	s := types.ServiceConfig{Name: c.freeName(string(detect.MongoDB))}
-	s.Image, s.Restart = "mongo:8", types.RestartPolicyAlways
-	s.Volumes = []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: s.Name, Target: "/data/db"}}
-	c.project.Services[s.Name] = s
-	return s.Name
 }
 
 // served returns the function that fills the placeholders of a binding with the settings of a server.

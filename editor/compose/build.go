@@ -57,6 +57,9 @@ func (c *conversion) convertBuild(s *service) {
 		from := c.content(s, "secrets", use.Source, types.FileObjectConfig(c.project.Secrets[use.Source]))
 		s.set(image.KeyBuildSecret+cmp.Or(use.Target, use.Source), from)
 	}
+	if c.isProcess(s) {
+		s.set(image.KeyLocalhost, strings.Join(c.program.localhost, ", "))
+	}
 	if c.isProcess(s) && c.program.isGenerated() {
 		c.convertGenerated(s)
 	} else if d, file := c.dockerfileOf(s); d != nil && d.startsS6() && s.Entrypoint == nil {

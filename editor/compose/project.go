@@ -39,6 +39,8 @@ type program struct {
 	commands  map[string]string // of the processes, if the Dockerfile is generated
 	// facets are those that all processes import, and secrets the variables that the first process generates.
 	facets, secrets []string
+	// localhost has the items of image.KeyLocalhost for all processes.
+	localhost []string
 }
 
 func (p *program) isGenerated() bool { return p.Dockerfile == "" }

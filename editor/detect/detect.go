@@ -80,6 +80,8 @@ type Choices struct {
 	Port uint16
 	// Needs replace the services that are proposed, unless they are nil.
 	Needs []Service
+	// Local has what the code once expected of its servers. It still holds, because these servers have the data.
+	Local map[Service]Local
 }
 
 // ErrNoProgram is the error for a folder that no language recognises.

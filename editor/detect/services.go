@@ -66,6 +66,9 @@ func (s Service) index() int {
 // Facet returns the facet that a program imports from the package of a service; "" if it has no package.
 func (s Service) Facet() string { return kinds[s.index()].facet }
 
+// URLVariable returns the variable that always has the URL of a service.
+func (s Service) URLVariable() string { return strings.Fields(kinds[s.index()].urls)[0] }
+
 // IsSQL reports whether a service is a relational database.
 func (s Service) IsSQL() bool { return s == PostgreSQL || s == MariaDB }
 
@@ -104,12 +107,14 @@ type Need struct {
 	Service Service
 	Driver  string // "" if the user asked for it
 	At      Place
+	// Local is set if the code looks for the service on its own machine.
+	Local *Local
 }
 
 // Need proposes a service, unless it is proposed already.
 func (d *Description) Need(s Service, driver string, at Place) {
 	if !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == s }) {
-		d.Needs = append(d.Needs, Need{s, driver, at})
+		d.Needs = append(d.Needs, Need{Service: s, Driver: driver, At: at})
 	}
 }
 
@@ -132,29 +137,7 @@ func (p *Project) settleNeeds(d *Description) {
 	}
 	p.noteAlternatives(d)
 	slices.SortFunc(d.Needs, func(a, b Need) int { return a.Service.index() - b.Service.index() })
-	if len(d.Needs) > 0 {
-		p.findFixedHosts(d)
-	}
-}
-
-var (
-	// fixedHost matches the address of a server on the same machine. Its group names the server.
-	fixedHost = regexp.MustCompile(`(postgres|mysql|mongodb|redis|amqp)[\w+]*://(?:[^\s@/]*@)?(?:localhost|127\.0\.0\.1)\b`)
-	// hasDefault matches a line in which that address only stands in for a variable.
-	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|\|\||\?\?|\bor\b|default|\$\{\w+:|^\s*(#|//|\*)`)
-)
-
-// findFixedHosts reports code that looks for a service on its own machine, and reads no variable for it.
-func (p *Project) findFixedHosts(d *Description) {
-	for _, m := range p.Search(fixedHost, ".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb", ".php") {
-		s, _ := ServiceNamed(m.Groups[1]) // the pattern has only known names
-		if !slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == s }) || hasDefault.MatchString(p.LineAt(m.At)) {
-			continue
-		}
-		if urls := strings.Fields(kinds[s.index()].urls); !slices.ContainsFunc(urls, p.mentions) {
-			p.Warn(m.At, "this looks for %s on localhost, but it runs on a machine of its own; read the address from %s", s, urls[0])
-		}
-	}
+	p.findLocalServers(d)
 }
 
 // suffixes end the variables for the parts of a URL.

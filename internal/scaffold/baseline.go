@@ -36,6 +36,8 @@ type baseline struct {
 	Needs []detect.Service `json:"needs,omitzero"`
 	// Packages are those that init has added. It does not add them again.
 	Packages []detect.Service `json:"packages,omitempty"`
+	// Local has the servers that were made for a fixed address in the code. They stay when the code no longer has it.
+	Local map[detect.Service]detect.Local `json:"local,omitempty"`
 	// Files has the lines of each file, so that version control shows small differences.
 	Files map[string][]string `json:"files"`
 }
@@ -87,7 +89,7 @@ func (b baseline) encode() string {
 // with returns the choices of the last time, with the new ones.
 func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if o.Reset {
-		b = baseline{Name: b.Name, Packages: b.Packages}
+		b = baseline{Name: b.Name, Packages: b.Packages, Local: b.Local}
 	}
 	b.Port, b.App, b.Start = cmp.Or(o.Port, b.Port), cmp.Or(o.App, b.App), cmp.Or(o.Start, b.Start)
 	b.Keep = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Keep, o.Keep))))

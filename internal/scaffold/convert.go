@@ -77,7 +77,7 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 	for n, f := range files {
 		names[n] = f.Name
 	}
-	choices := detect.Choices{Manifest: manifest, App: b.App, Start: b.Start, Keep: b.Keep, Port: b.Port, Needs: b.Needs}
+	choices := detect.Choices{Manifest: manifest, App: b.App, Start: b.Start, Keep: b.Keep, Port: b.Port, Needs: b.Needs, Local: b.Local}
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
 	if dockerfile != "" {
 		p.Description = detect.Services(all.Languages(), p.Project)

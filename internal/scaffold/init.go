@@ -110,7 +110,11 @@ func (o InitOptions) check(app *compose.Application) error {
 
 // planPackages finds the packages that the program needs, and that init has not added before.
 func (p *Plan) planPackages(old baseline) {
+	p.baseline.Local = map[detect.Service]detect.Local{}
 	for _, b := range p.App.Bindings {
+		if b.Local != nil && b.Added {
+			p.baseline.Local[b.Service] = *b.Local
+		}
 		wantedAgain := slices.Contains(p.baseline.Needs, b.Service) && !p.has(b.Service)
 		if b.Server == "" && (wantedAgain || !slices.Contains(old.Packages, b.Service)) {
 			p.packages = append(p.packages, b.Service)
@@ -118,7 +122,7 @@ func (p *Plan) planPackages(old baseline) {
 	}
 	p.baseline.Packages = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Packages, p.packages))))
 	for _, s := range old.Packages {
-		if !slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool { return b.Service == s }) && p.has(s) {
+		if !slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool { return b.Service == s && !b.Added }) && p.has(s) {
 			p.Conflicts = append(p.Conflicts, fmt.Sprintf("%s stays with its data, though the program no longer gets it; "+
 				"to remove it: roboconf packages remove %[1]s", s))
 		}

@@ -74,7 +74,7 @@ func bindings(app *compose.Application) (lines []string) {
 		if b.Driver != "" {
 			line, title = line+", for "+b.Driver+" in "+b.At.File, "services (to choose others, or none: --needs):"
 		}
-		lines = append(lines, line+": "+strings.Join(b.Variables, ", "))
+		lines = append(lines, line+": "+strings.Join(slices.Concat(b.Variables, b.Addresses), ", "))
 	}
 	if lines == nil {
 		return nil

@@ -109,6 +109,9 @@ func describe(languages []detect.Language, archive *txtar.Archive, save func(str
 	}
 	for _, n := range d.Needs {
 		rest += fmt.Sprintf("%s: %s needs %s %v\n", n.At, n.Driver, n.Service, d.Variables[n.Service])
+		if n.Local != nil {
+			rest += fmt.Sprintf("%s: on localhost\n", n.Local.At)
+		}
 	}
 	for _, f := range p.Findings {
 		rest += fmt.Sprintf("%s: %s\n", f.At, f.Text)

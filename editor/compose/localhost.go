@@ -1,0 +1,77 @@
+package compose
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+// addServer adds the image of a server with the account that the program expects, and returns its name. Only the machines
+// of the application reach it. The variables and folders are those of the images' pages on Docker Hub.
+func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
+	s := types.ServiceConfig{Name: c.freeName(string(provided))}
+	s.Restart, s.Environment = types.RestartPolicyAlways, types.MappingWithEquals{}
+	set := func(name, value string) {
+		if value != "" {
+			s.Environment[name] = new(literal(value))
+		}
+	}
+	data := ""
+	switch provided {
+	case detect.PostgreSQL:
+		s.Image, data = "postgres:17", "/var/lib/postgresql/data"
+		set("POSTGRES_HOST_AUTH_METHOD", "trust")
+		set("POSTGRES_USER", l.User)
+		set("POSTGRES_DB", l.Database)
+	case detect.MariaDB:
+		s.Image, data = "mariadb:11", "/var/lib/mysql"
+		set("MARIADB_DATABASE", cmp.Or(l.Database, "app"))
+		if l.User != "" && l.User != "root" {
+			set("MARIADB_RANDOM_ROOT_PASSWORD", "yes")
+			set("MARIADB_USER", l.User)
+			set("MARIADB_PASSWORD", cmp.Or(l.Password, l.User))
+		} else if set("MARIADB_ROOT_PASSWORD", l.Password); l.Password == "" {
+			set("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "yes")
+		}
+	case detect.Redis:
+		s.Image, data = "redis:7", "/data"
+	case detect.RabbitMQ:
+		s.Image, data = "rabbitmq:4", "/var/lib/rabbitmq"
+		set("RABBITMQ_DEFAULT_USER", l.User)
+		set("RABBITMQ_DEFAULT_PASS", l.Password)
+		set("RABBITMQ_DEFAULT_VHOST", l.Database)
+	default:
+		s.Image, data = "mongo:8", "/data/db"
+		if l.Password != "" {
+			set("MONGO_INITDB_ROOT_USERNAME", l.User)
+			set("MONGO_INITDB_ROOT_PASSWORD", l.Password)
+		}
+		set("MONGO_INITDB_DATABASE", l.Database)
+	}
+	s.Volumes = []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: s.Name, Target: data}}
+	c.project.Services[s.Name] = s
+	return s.Name
+}
+
+// relayServer lets the program reach a server on localhost, as on the machine of its developers: at the port that the
+// Compose file publishes, else at that of the code, else at the usual one.
+func (c *conversion) relayServer(b *Binding) {
+	p, inner := c.program, portNumber(servers[b.Service].port)
+	port := inner
+	if b.Local != nil {
+		port = cmp.Or(int(b.Local.Port), port)
+	}
+	for _, published := range c.project.Services[b.Server].Ports {
+		if int(published.Target) == inner {
+			port = cmp.Or(portNumber(c.resolve(published.Published)), port)
+		}
+	}
+	address := fmt.Sprint("localhost:", port)
+	if port != int(p.Port) && !slices.ContainsFunc(c.app.Bindings, func(o Binding) bool { return slices.Contains(o.Addresses, address) }) {
+		b.Addresses, p.localhost = []string{address}, append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, inner))
+	}
+}

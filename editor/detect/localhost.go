@@ -1,0 +1,132 @@
+package detect
+
+import (
+	"cmp"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Local is what a program expects of a server that it looks for on its own machine. Empty fields have the defaults of
+// the server.
+type Local struct {
+	Port     uint16 `json:"port,omitempty"`
+	User     string `json:"user,omitempty"`
+	Password string `json:"password,omitempty"`
+	Database string `json:"database,omitempty"`
+	At       Place  `json:"-"`
+}
+
+const loopback = `(?:localhost|127\.0\.0\.1)\b`
+
+var (
+	// localURL matches a URL, or a data source name of Go's MySQL driver. Its groups are the server, the user, the password,
+	// the port and the database.
+	localURL = regexp.MustCompile(`(?:(postgres|mysql|mongodb|redis|amqp)[\w+]*://|["'` + "`" + `])(?:([^\s:@/]*)(?::([^\s/]*))?@)?` +
+		`(?:tcp\()?` + loopback + `(?::(\d+))?\)?(?:/([\w-]+))?`)
+	// localHost matches a setting with the host. Those of the account are in the lines around it.
+	localHost    = regexp.MustCompile(`(?i)host(?:name)?["']?\]?\s*(?:=>|:=|[:=])\s*["']?` + loopback)
+	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME)|port)` +
+		`(?:["']?\]?\s*(?:=>|:=|[:=])\s*(?:"([^"\n]*)"|'([^'\n]*)'|(\d+))|=([\w.-]+)(?:[ "']|$))`)
+	// localRedis matches a client of Redis with the default address.
+	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis)\(\s*(?:\)|(?:host\s*=\s*)?["']` + loopback + `)|` + loopback + `:6379`)
+	// hasDefault matches a line in which that address only stands in for a variable.
+	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|\|\||\?\?|\bor\b|default["']?\s*=|\$\{\w+:|^\s*(#|//|\*)`)
+	// computed matches a value that the program puts together.
+	computed = regexp.MustCompile("[\"'`{}$]|%[sv(]")
+)
+
+// findLocalServers notes the services that the code looks for on its own machine, without a variable for their URL.
+func (p *Project) findLocalServers(d *Description) {
+	for n, need := range d.Needs {
+		if before, known := p.Local[need.Service]; known {
+			d.Needs[n].Local = &before
+		} else if !slices.ContainsFunc(strings.Fields(kinds[need.Service.index()].urls), p.mentions) {
+			d.Needs[n].Local = p.findLocal(need.Service)
+		}
+	}
+}
+
+// findLocal returns the first fixed address of a service; nil if the code has none.
+func (p *Project) findLocal(s Service) *Local {
+	for _, m := range p.searchFixed(localURL) {
+		if named, _ := ServiceNamed(m.Groups[1]); named == s || s == MariaDB && strings.Contains(m.Groups[0], "@tcp(") {
+			return &Local{portOf(m.Groups[4]), urlPart(m.Groups[2]), urlPart(m.Groups[3]), m.Groups[5], m.At}
+		}
+	}
+	if s == Redis {
+		if found := p.searchFixed(localRedis); len(found) > 0 {
+			return &Local{At: found[0].At}
+		}
+	}
+	if !s.IsSQL() {
+		return nil
+	}
+	for _, m := range p.searchFixed(localHost) {
+		if l := p.settingsAround(m.At); l.User+l.Database != "" { // otherwise the program listens there
+			return &l
+		}
+	}
+	return nil
+}
+
+// searchFixed returns the matches in the code that are no defaults of variables.
+func (p *Project) searchFixed(pattern *regexp.Regexp) []Match {
+	return slices.DeleteFunc(p.Search(pattern, ".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb"), func(m Match) bool {
+		return hasDefault.MatchString(p.LineAt(m.At))
+	})
+}
+
+// settingsAround returns the settings of a connection near a line. The nearest one of each kind counts.
+func (p *Project) settingsAround(at Place) Local {
+	l := Local{At: at}
+	for _, distance := range []int{0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5} {
+		line := p.LineAt(Place{at.File, at.Line + distance})
+		if hasDefault.MatchString(line) {
+			continue
+		}
+		for _, m := range localSetting.FindAllStringSubmatch(line, -1) {
+			switch key, value := strings.ToLower(m[1]), cmp.Or(m[2:]...); {
+			case computed.MatchString(value):
+			case key == "port":
+				l.Port = cmp.Or(l.Port, databasePort(value))
+			case strings.HasPrefix(key, "user"):
+				l.User = cmp.Or(l.User, value)
+			case strings.HasPrefix(key, "pass"):
+				l.Password = cmp.Or(l.Password, value)
+			default:
+				l.Database = cmp.Or(l.Database, value)
+			}
+		}
+	}
+	return l
+}
+
+// databasePort returns a port near that of PostgreSQL or MySQL; 0 for others, which may be the program's own.
+func databasePort(text string) uint16 {
+	if port := portOf(text); port/100 == 54 || port/100 == 33 {
+		return port
+	}
+	return 0
+}
+
+func portOf(text string) uint16 {
+	port, err := strconv.ParseUint(text, 10, 16)
+	if err != nil {
+		return 0
+	}
+	return uint16(port)
+}
+
+// urlPart decodes the user or the password of a URL; "" if the program computes it.
+func urlPart(text string) string {
+	if computed.MatchString(text) {
+		return ""
+	}
+	if decoded, err := url.PathUnescape(text); err == nil {
+		return decoded
+	}
+	return text
+}
