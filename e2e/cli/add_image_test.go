@@ -9,7 +9,6 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/wait"
 )
 
 // add app makes an image of a program in the folder of its model. Its only web process is replaced under load.
@@ -30,11 +29,13 @@ func TestAnAddedImageLosesNoRequest(t *testing.T) {
 	url := fmt.Sprint("http://127.0.0.1:", balancerOnFreePort(t, dir), "/cgi-bin/index.cgi")
 	u.removesAtEnd(t, dir)
 	u.roboconfIn(t, dir, "", "up", "--until", "started")
+	if err := request(t.Context(), url).err; err != nil {
+		t.Fatal("the first request: ", err)
+	}
 	u.roboconfIn(t, dir, "", "run", "shop-report")
 	replaceIn(t, filepath.Join(dir, "graph", "main.graph"), `\z`, "# A comment builds nothing.\n")
 	u.roboconfIn(t, dir, "nothing to do", "up", "--until", "started")
 
-	wait.Until(t, "the page", func() error { return request(t.Context(), url).err })
 	traffic := startTraffic(t, url)
 	writeVersion(2)
 	u.roboconfIn(t, dir, "", "up", "--until", "started")

@@ -18,6 +18,8 @@ type App struct {
 	Recipes   []manager.Recipe
 	// Requested has the properties that each machine was requested with, by path. Only the manager knows them.
 	Requested map[string]map[string]string `json:"-"`
+	// Unanswered has the ids of the operations manager.Confirm that have not ended.
+	Unanswered []string `json:"-"`
 	// Automation are the commands, rules and probes. Measured values change without the Version.
 	Automation manager.Automation
 	Rollout    manager.RolloutStatus // the last one

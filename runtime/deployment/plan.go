@@ -321,14 +321,45 @@ const stuckAfter = 3 * time.Second
 // reconnectTimeout is the same while a machine is silent: it may be booting, or its agent may be connecting again.
 const reconnectTimeout = 40 * time.Second
 
-// Started waits until every instance is started. If there is no more progress before that, it returns api.ErrStuck; Status has the reasons.
+// Started waits until every instance is started, and has applied its imports. If there is no more progress before that,
+// it returns api.ErrStuck; Status has the reasons.
 func (s *Running) Started(ctx context.Context) error {
 	err := s.await(ctx, allStarted)
+	for done := false; err == nil && !done; {
+		if done, err = s.awaitUpdates(ctx); err == nil && !done {
+			err = s.await(ctx, allStarted)
+		}
+	}
 	if err == nil {
 		s.markStarted()
 		err = s.relabel(ctx)
 	}
 	return err
+}
+
+// awaitUpdates waits until the importers have applied all exports. It returns false when an instance is no longer started.
+func (s *Running) awaitUpdates(ctx context.Context) (done bool, err error) {
+	version := s.Present().Version
+	if version == s.confirmed.Load() {
+		return true, nil
+	}
+	for _, op := range []manager.Confirm{{}, {Importers: true}} {
+		id, err := s.manager.Do(ctx, s.Name, op)
+		if err == nil {
+			err = s.manager.Sync(ctx)
+		}
+		if err == nil {
+			err = s.manager.Wait(ctx, s.Name, func(a managerd.App) bool {
+				done, version = allStarted(s.known(a)), a.Version
+				return !done || !slices.Contains(a.Unanswered, id)
+			})
+		}
+		if err != nil || !done {
+			return false, err
+		}
+	}
+	s.confirmed.Store(version)
+	return true, nil
 }
 
 // await waits until something is so, like Started.

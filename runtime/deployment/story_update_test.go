@@ -1,12 +1,14 @@
 package deployment_test
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
@@ -307,6 +309,31 @@ func TestFailedUpdateIsRestarted(t *testing.T) {
 		wantIs(t, s.Started(t.Context()), api.ErrStuck)
 		s.wantStarted(3, 3)
 		want(t, s.succeed(forward, 3).lines, `restart /vm/web with its present imports +its update failed`)
+	})
+}
+
+// R33: the first deployment has not succeeded while a balancer still takes its servers.
+func TestStartedWaitsForUpdates(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		s := shop(t, fixture.Files{
+			fixture.Graph: `
+				VM { installer: target; children: Web, Balancer; }
+				Web { installer: script; exports: port = 1; }
+				Balancer { installer: script; imports: Web.port (optional); }`,
+			fixture.Instances: `
+				instance of VM { name: back; instance of Web { name: web; } }
+				instance of VM { name: front; instance of Balancer { name: balancer; } }`,
+			"graph/Balancer/scripts/update.sh": sh("echo takes it"),
+		})
+		s.Up()
+		s.Set("/back/web", lifecycle.DeployedStopped)
+		release := s.Infra.Hold(lifecycle.Update, "/front/balancer")
+		s.Set("/back/web", lifecycle.DeployedStarted)
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		wantIs(t, s.Started(ctx), context.DeadlineExceeded)
+		release()
+		s.Must(s.Started(t.Context()))
 	})
 }
 

@@ -55,6 +55,7 @@ func emptyOps() []Op {
 		Weigh{},
 		Watch{},
 		SetJob{},
+		Confirm{},
 	}
 }
 
@@ -221,6 +222,9 @@ func (c *coder) operationOnAgents(p *Op) {
 		c.text(&op.Path)
 		c.text(&op.Kind)
 		c.time(&op.Deadline)
+		*p = op
+	case Confirm:
+		c.flags(&op.Importers)
 		*p = op
 	case ResetAgent:
 		c.text(&op.Path)

@@ -102,6 +102,7 @@ func everyEvent() []fsm.Event {
 		manager.SetScripts{Scripts: []model.Script{{Name: "commands/a.commands", Text: "stop all /vm"}}},
 		manager.RunCommand{Command: "a", By: "me", Given: map[string]string{"count": "2"}},
 		manager.SetJob{Name: "j", Suspend: true},
+		manager.Confirm{Importers: true},
 		manager.SetRule{Name: "r", Do: manager.Continue},
 		manager.Raise{Event: "busy", Path: "/vm", Value: "7"},
 		manager.SetLimits{Limited: true, Machines: 3, Lenient: true},

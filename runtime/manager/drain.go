@@ -151,14 +151,17 @@ func within(path, above string) bool {
 }
 
 // askAgents sends a dry run to the agent of each instance. It returns a check for each instance.
-func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
+func (m *Manager) askAgents(list []appNode, by waiter) []check { return m.askAgentsFor(list, "", by) }
+
+// askAgentsFor is askAgents for an operation.
+func (m *Manager) askAgentsFor(list []appNode, corr string, by waiter) (checks []check) {
 	sent := map[waiter]string{}
 	for _, imp := range list {
 		n := &imp.app.nodes[imp.node]
 		agent := waiter{imp.app.name, n.host}
 		if sent[agent] == "" {
 			dryRun := &message.InstanceRequest{Path: n.path, Status: lifecycle.DeployedStarted, DryRun: true}
-			sent[agent] = m.askAhead(imp.app, n.host, dryRun, "", by).id
+			sent[agent] = m.askAhead(imp.app, n.host, dryRun, corr, by).id
 		}
 		checks = append(checks, check{imp.app.name, sent[agent], n.path})
 	}

@@ -462,6 +462,8 @@ func (m *Manager) operateRare(a *app, op Op) []error {
 		return one(m.associate(a, op))
 	case Recheck:
 		m.recheck(a, op.Handler)
+	case Confirm:
+		m.confirm(a, op)
 	case ResetAgent:
 		return one(m.resetAgent(a, op.Path))
 	case MoveAgent:

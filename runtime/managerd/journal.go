@@ -123,7 +123,9 @@ func history(s eventloop.Step) []store.Record {
 	do, _ := s.Event.(manager.Do)
 	switch e := s.Event.(type) {
 	case manager.Do:
-		add("operation", e.App, "", e.ID, operationWords(e.Op)).Failed = whollyRefused(e, s)
+		if _, onlyAsks := e.Op.(manager.Confirm); !onlyAsks {
+			add("operation", e.App, "", e.ID, operationWords(e.Op)).Failed = whollyRefused(e, s)
+		}
 	case manager.MachineCreated:
 		if e.Error == "" {
 			add("created", e.App, e.Path, "", fmt.Sprintf("machine of generation %d", e.Gen))

@@ -69,6 +69,8 @@ func forms() []phrase.Form {
 		{Text: "recheck machines [of {Handler:word}]", Value: manager.Recheck{}, Does: "ask the targets again whether the machines run"},
 		{Text: "ping [{Path}]", Value: manager.Ping{}, Does: "ask an agent, or all agents, to answer"},
 		{Text: "ping with text", Value: manager.Ping{}, WriteOnly: true},
+		{Text: "confirm exports", Value: manager.Confirm{}, WriteOnly: true},
+		{Text: "confirm imports", Value: manager.Confirm{Importers: true}, WriteOnly: true},
 		{Text: "log level {Level:word} [{Path}]", Value: manager.SetLogLevel{}, Does: "change the log level of an agent, or of all agents"},
 		{Text: "log level {Level:word} of {Logger:word} [{Path}]", Value: manager.SetLogLevel{}, Does: "the same for one logger"},
 		{Text: "gather logs [{Path}]", Value: manager.GatherLogs{}, Does: "get the logs of an agent, or of all agents"},
