@@ -40,6 +40,7 @@ type WriteProbes struct {
 	ID    uint64
 	Place InstanceDir
 	Files []message.File
+	User  string // the account of the instance, which gets the files that only their owner may read
 }
 
 // RunScripts is an effect: write the scripts of a target into the directory of the scoped instance, run those whose

@@ -243,7 +243,7 @@ func (a *Agent) setProbes(m *message.ProbesSet) {
 	case a.await(m.Files):
 	default:
 		a.hold(forProbes)
-		a.do(WriteProbes{ID: a.pause.id, Place: a.place(i), Files: m.Files})
+		a.do(WriteProbes{ID: a.pause.id, Place: a.place(i), Files: m.Files, User: a.policy(i).User})
 	}
 }
 

@@ -54,6 +54,9 @@ func (h *effectHandler) writeProbes(e agent.WriteProbes) {
 	if err == nil {
 		err = removeChecks(dir, e.Files)
 	}
+	if uid, gid, _ := process.Owner(e.User); err == nil && uid >= 0 { // a new account gets them later
+		err = files.GivePrivate(dir, uid, gid)
+	}
 	if err != nil {
 		answer.Error = err.Error()
 	}
