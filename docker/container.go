@@ -365,8 +365,11 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 			return err
 		}
 	}
+	restored := false
 	if there.State.Status == container.StateCreated {
-		if err := h.restoreData(ctx, there); err != nil {
+		var err error
+		restored, err = h.restoreWritten(ctx, there)
+		if err = errors.Join(err, h.restoreData(ctx, there)); err != nil {
 			return fmt.Errorf("restore the data of the machine that it replaces: %w", err)
 		}
 	}
@@ -375,6 +378,9 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 		return err
 	}
 	h.forgetPredecessor(there.key)
+	if restored {
+		return e.RemoveVolume(ctx, writtenVolume.volume(there.key))
+	}
 	return nil
 }
 

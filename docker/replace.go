@@ -71,11 +71,13 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 	}
 	if replaced && c.State.Status != container.StateCreated { // otherwise the files of its predecessor still hold
 		text, _ := json.Marshal(volumes) // texts can be encoded
-		err := errors.Join(h.saveData(ctx, c), h.saveWritten(ctx, c),
-			atomicfile.Write(h.keptFile(c.key, volumesSuffix), text, 0o600))
+		err := errors.Join(h.saveData(ctx, c), atomicfile.Write(h.keptFile(c.key, volumesSuffix), text, 0o600))
 		if err != nil {
 			return fmt.Errorf("keep the data for the next machine: %w", err)
 		}
+	}
+	if err := c.saveWritten(ctx); err != nil {
+		return fmt.Errorf("keep the files that its program wrote: %w", err)
 	}
 	h.step("remove the container")
 	if err := c.engine.removeContainer(ctx, c.ID, !replaced); err != nil {
@@ -159,9 +161,6 @@ func readVolumes(file string) (volumes map[string]string) {
 
 // restoreData copies the data folders of the machine that a new one replaces into it.
 func (h *Handler) restoreData(ctx context.Context, c inspected) error {
-	if err := h.restoreWritten(ctx, c); err != nil {
-		return err
-	}
 	data, err := os.Open(h.keptFile(c.key, dataSuffix))
 	if errors.Is(err, fs.ErrNotExist) || h.sharedDir == "" {
 		return nil
@@ -177,7 +176,7 @@ func (h *Handler) restoreData(ctx context.Context, c inspected) error {
 // forgetPredecessor deletes what a machine has taken over, once it runs.
 func (h *Handler) forgetPredecessor(k target.Key) {
 	if h.sharedDir != "" { // they are usually missing
-		for _, suffix := range []string{dataSuffix, writtenSuffix, volumesSuffix} {
+		for _, suffix := range []string{dataSuffix, volumesSuffix} {
 			_ = os.Remove(h.keptFile(k, suffix))
 		}
 	}

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,8 +20,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// writtenSuffix is that of the archive with the files that a program wrote, while its machine is replaced.
-const writtenSuffix = ".written"
+// The files that a program wrote wait for its next machine as an archive in a volume, so they end with the other volumes.
+var writtenVolume = kept{"written.files", "/written-files"}
+
+const writtenArchive = "/written-files/all.tar"
 
 // WrittenFiles returns the data that the program of a machine has written below the folder of its image. moved reports
 // whether the next machine gets them.
@@ -59,9 +60,37 @@ func (c inspected) written(ctx context.Context) (files []string, dir string, err
 	return dataAmong(diff.Changes, dir, mounts), dir, err
 }
 
-// saveWritten copies those data to this host, with the folders above them.
-func (h *Handler) saveWritten(ctx context.Context, c inspected) error {
-	if !c.movesFiles() {
+// withWrittenVolume calls a function with a container that mounts the volume, and never runs.
+func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) error) error {
+	mounts, err := c.engine.keepAll(ctx, c.key, []kept{writtenVolume})
+	if err != nil {
+		return err
+	}
+	name := writtenVolume.volume(c.key)
+	_ = c.engine.remove(ctx, name) // only a crash leaves one
+	made, err := c.engine.createContainer(ctx, client.ContainerCreateOptions{
+		Name:       name,
+		Config:     &container.Config{Image: c.Image, Entrypoint: []string{"none"}, Labels: map[string]string{LabelRole: "workshop"}},
+		HostConfig: &container.HostConfig{NetworkMode: "none", Mounts: mounts},
+	})
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(made.ID), c.engine.remove(context.WithoutCancel(ctx), made.ID))
+}
+
+// withTemporaryFile calls a function with an empty file.
+func withTemporaryFile(do func(*os.File) error) error {
+	f, err := os.CreateTemp("", "roboconf-files-")
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(f), f.Close(), os.Remove(f.Name()))
+}
+
+// saveWritten copies those data into the volume, with the folders above them.
+func (c inspected) saveWritten(ctx context.Context) error {
+	if !c.movesFiles() || c.State.Status == container.StateCreated { // the volume then has those of its predecessor
 		return nil
 	}
 	files, dir, err := c.written(ctx)
@@ -77,29 +106,32 @@ func (h *Handler) saveWritten(ctx context.Context, c inspected) error {
 			wanted[name] = true
 		}
 	}
-	name := h.keptFile(c.key, writtenSuffix)
-	out, err := os.OpenFile(name+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	archive := tar.NewWriter(out)
-	for _, top := range tops {
-		var got client.CopyFromContainerResult
-		if got, err = c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: top}); err != nil {
-			break
+	return withTemporaryFile(func(out *os.File) error {
+		archive := tar.NewWriter(out)
+		for _, top := range tops {
+			got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: top})
+			if absent(err) { // the program has removed it meanwhile
+				continue
+			} else if err != nil {
+				return err
+			}
+			err = filterArchive(archive, got.Content, func(head *tar.Header) (bool, error) {
+				head.Name = path.Join(dir, head.Name)
+				return wanted[head.Name] && head.Typeflag != tar.TypeLink, nil
+			})
+			if err = errors.Join(err, got.Content.Close()); err != nil {
+				return err
+			}
 		}
-		err = filterArchive(archive, got.Content, func(head *tar.Header) (bool, error) {
-			head.Name = path.Join(dir, head.Name)
-			return wanted[head.Name] && head.Typeflag != tar.TypeLink, nil
+		closeErr := archive.Close()
+		size, err := out.Seek(0, io.SeekCurrent)
+		if err = errors.Join(closeErr, err); err != nil {
+			return err
+		}
+		return c.withWrittenVolume(ctx, func(id string) error {
+			return c.engine.put(ctx, id, file{writtenArchive, 0o600, io.NewSectionReader(out, 0, size), size})
 		})
-		if err = errors.Join(err, got.Content.Close()); err != nil {
-			break
-		}
-	}
-	if err = errors.Join(err, archive.Close(), out.Sync(), out.Close()); err != nil {
-		return errors.Join(err, os.Remove(out.Name()))
-	}
-	return os.Rename(out.Name(), name)
+	})
 }
 
 // filterArchive copies the entries of an archive that keep accepts, with the changes that it makes.
@@ -125,26 +157,35 @@ func filterArchive(to *tar.Writer, from io.Reader, keep func(*tar.Header) (bool,
 	}
 }
 
-// restoreWritten copies the data of the machine that a new one replaces into it, unless its image has a newer file. A
-// file that has become a link or a part of a volume goes there.
-func (h *Handler) restoreWritten(ctx context.Context, c inspected) error {
-	saved, err := os.Open(h.keptFile(c.key, writtenSuffix))
-	if errors.Is(err, fs.ErrNotExist) || h.sharedDir == "" {
-		return nil
-	} else if err != nil {
-		return err
+// restoreWritten copies the data of the last machine at its path into a new one. It reports whether there are some.
+func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored bool, err error) {
+	if !c.movesFiles() {
+		return false, nil
 	}
-	defer saved.Close()
+	if _, err := c.engine.api.VolumeInspect(ctx, writtenVolume.volume(c.key), client.VolumeInspectOptions{}); err != nil {
+		return false, ignoreAbsent(err)
+	}
 	h.step("restore the files of the program")
-	// The engine answers no other request about the files of a container during a copy, so the choice comes first.
-	chosen, err := os.CreateTemp(filepath.Dir(saved.Name()), "restore-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(chosen.Name())
-	defer chosen.Close()
+	return true, c.withWrittenVolume(ctx, func(id string) error {
+		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: writtenArchive})
+		if err != nil {
+			return ignoreAbsent(err)
+		}
+		defer got.Content.Close()
+		saved := tar.NewReader(got.Content)
+		if _, err := saved.Next(); err != nil {
+			return err
+		}
+		return withTemporaryFile(func(chosen *os.File) error { return c.copyNewer(ctx, saved, chosen) })
+	})
+}
+
+// copyNewer copies the files of an archive into a container, unless it has a newer one. A file that has become a link or a
+// part of a volume goes there. The engine answers no other request about the files of a container during a copy, so the
+// choice is first written to a file.
+func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.File) error {
 	archive, missing := tar.NewWriter(chosen), map[string]bool{}
-	err = filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
+	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
 		if missing[path.Dir(head.Name)] {
 			missing[head.Name] = true
 			return true, nil

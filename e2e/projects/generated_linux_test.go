@@ -123,7 +123,7 @@ def index() -> str:
 	p.expect(out, "built on Debian 12 with python3")
 }
 
-// The program ignores PORT, and listens on the loopback address.
+// The program ignores PORT, listens on the loopback address, and looks for Redis there.
 func TestNode(t *testing.T) {
 	t.Parallel()
 	const own = `"name": "shop", "engines": {"node": "22"}, "dependencies": {"ms": "2.1.3"}`
@@ -140,8 +140,11 @@ const starts = fs.mkdirSync("notes/all", { recursive: true }) ? 0 : fs.readdirSy
 fs.writeFileSync("notes/all/" + starts, "");
 fs.appendFileSync("starts.txt", "x");
 const page = ["one", "as", process.getuid(), ms(60000), starts, fs.readFileSync("starts.txt")].join(" ");
-http.createServer((_, response) => response.end(page)).listen(5000, "127.0.0.1");
+const redis = require("node:net").connect(6379, "localhost");
+redis.once("data", () => http.createServer((_, response) => response.end(page)).listen(5000, "127.0.0.1")).write("PING\r\n");
 `,
+		"compose.yaml": "services:\n  cache: {image: \"redis:7-alpine\"}\n",
+		"app.json":     `{"addons": ["heroku-redis"]}`,
 	})
 	p.generate()
 	pages := [2]string{"^one" + notRoot + " 1m 0 x$", "^two" + notRoot + " 1m 1 xx$"} // what it wrote is kept
@@ -151,10 +154,10 @@ http.createServer((_, response) => response.end(page)).listen(5000, "127.0.0.1")
 	p.expect(out, "built on node:22-slim", `listens on 127.0.0.1:5000; port \d+ is relayed to it`)
 
 	p.environ = online
-	p.run("roboconf", "init", "--keep", "starts.txt", "--keep", "notes")
+	p.expect(p.run("roboconf", "down"), "its volumes are kept")
 	p.up()
 	p.expect(p.get("/"), " 2 xxx$")
-	p.run("roboconf", "down")
+	p.run("roboconf", "init", "--keep", "starts.txt", "--keep", "notes")
 	p.up()
 	p.expect(p.get("/"), " 3 xxxx$")
 }

@@ -87,8 +87,8 @@ func (f *Record) writtenNotes(ctx context.Context, where platform.Provider, c Pl
 		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
 		files, moved, _ := replacer.WrittenFiles(ctx, spec) // the replacement reports an engine that fails
 		if len(files) > 0 && moved {
-			notes = append(notes, fmt.Sprintf("the next %s gets what its program wrote: %s; down deletes such files, "+
-				"unless they are in a volume: roboconf init --keep PATH", path, api.Few(files)))
+			notes = append(notes, fmt.Sprintf("the next %s gets what its program wrote: %s; "+
+				"to share such files with other processes, or to keep them in a cluster: roboconf init --keep PATH", path, api.Few(files)))
 		} else if len(files) > 0 {
 			notes = append(notes, fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s", path, api.Few(files)))
 		}
