@@ -57,7 +57,7 @@ func askGit(ctx context.Context, dir string) (files []File, known bool, err erro
 	}
 	if _, failed := errors.AsType[*exec.ExitError](err); failed {
 		// Only the index says which of the ignored files are tracked, so a guess could drop some.
-		if _, err := os.Stat(filepath.Join(top, ".git", "index")); err == nil {
+		if hasIndex(top) {
 			return nil, false, fmt.Errorf("git cannot list the files of %s: %s", dir, bytes.TrimSpace(message.Bytes()))
 		}
 	}
@@ -74,6 +74,20 @@ func askGit(ctx context.Context, dir string) (files []File, known bool, err erro
 		return nil, false, nil
 	}
 	return files, true, nil
+}
+
+// hasIndex reports whether the repository of a work tree has an index. In a linked work tree and in a submodule, .git is
+// a file that names the repository (gitrepository-layout(5)).
+func hasIndex(top string) bool {
+	repository := filepath.Join(top, ".git")
+	text, _ := os.ReadFile(repository) // empty for a folder
+	if named, is := strings.CutPrefix(strings.TrimSpace(string(text)), "gitdir: "); is {
+		if repository = named; !filepath.IsAbs(named) {
+			repository = filepath.Join(top, named)
+		}
+	}
+	_, err := os.Stat(filepath.Join(repository, "index"))
+	return err == nil
 }
 
 // git returns a command that starts no program of the repository's configuration. core.fsmonitor may name one, and so

@@ -144,6 +144,21 @@ func TestDamagedRepository(t *testing.T) {
 	}
 }
 
+// In a linked work tree and in a submodule, .git is a file that names the repository.
+func TestDamagedRepositoryElsewhere(t *testing.T) {
+	dir, repository := t.TempDir(), filepath.Join(t.TempDir(), "repository")
+	runGit(t, dir, "init", "-q", "--separate-git-dir", repository)
+	write(t, dir, "a")
+	write(t, repository, "index=damaged")
+	if _, err := List(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "git cannot list") {
+		t.Error(err)
+	}
+	if err := os.RemoveAll(repository); err != nil { // as in a copy of the folder
+		t.Fatal(err)
+	}
+	expect(t, dir, "a")
+}
+
 type sized struct {
 	fs.FileInfo
 	size int64
