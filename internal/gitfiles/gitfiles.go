@@ -53,7 +53,7 @@ type Query struct {
 	Dir     string
 	Without []string
 	// Also is another folder whose IgnoreFile counts, before that of Dir; "" for none. Its patterns with a slash
-	// count only if Dir is below it.
+	// count only if Dir is below it. Outside of a repository, the files .gitignore count from the folder that has both.
 	Also string
 }
 
@@ -74,7 +74,7 @@ func (q Query) run(ctx context.Context) (*lister, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &lister{ctx: ctx, dir: dir}
+	l := &lister{ctx: ctx, dir: dir, also: q.Also}
 	if l.own, err = q.patterns(dir); err != nil {
 		return nil, err
 	}
@@ -107,6 +107,7 @@ func (q Query) patterns(dir string) (list patterns, err error) {
 type lister struct {
 	ctx   context.Context
 	dir   string
+	also  string   // see Query.Also
 	own   patterns // of IgnoreFile
 	files []File
 	// visited gets the folders of a walk, with the patterns of .gitignore for their entries; nil if they are not needed.
@@ -122,7 +123,13 @@ func (l *lister) list(folder string) error {
 		return err
 	}
 	if !known {
-		return l.walk(folder, nil, state{all: true})
+		var ignore patterns
+		if folder == "." {
+			if ignore, err = l.inherited(); err != nil {
+				return err
+			}
+		}
+		return l.walk(folder, ignore, state{all: true})
 	}
 	if folder != "." {
 		for i := range found {

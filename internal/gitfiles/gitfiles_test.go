@@ -123,6 +123,31 @@ func TestFolderOfARepository(t *testing.T) {
 	expect(t, dir, ".gitignore web/a")
 }
 
+func TestGitignoreAboveTheFolder(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir, ".gitignore=.env\n*.map\n/apps/web/key\n/top\ndist/\nout/*", "apps/.gitignore=*.log\n!a.map", "roboconf/a",
+		"apps/web/.env", "apps/web/key", "apps/web/top", "apps/web/a.log", "apps/web/a.map", "apps/web/b.map",
+		"dist/b.map", "out/b.map")
+	check := func(when, also string) {
+		for folder, want := range map[string]string{"apps/web": "a.map top", "dist": "b.map", "out": "b.map"} {
+			files, err := Query{Dir: filepath.Join(dir, folder), Also: also}.Files(t.Context())
+			var names []string
+			for _, f := range files {
+				names = append(names, f.Name)
+			}
+			if got := strings.Join(names, " "); err != nil || got != want {
+				t.Errorf("%s, %s has %s, %v; want %s", when, folder, got, err, want)
+			}
+		}
+	}
+	check("below an application", dir)
+	check("beside an application", filepath.Join(dir, "roboconf"))
+	runGit(t, dir, "init", "-q")
+	check("with git", "")
+	t.Setenv("PATH", "")
+	check("in a repository without git", "")
+}
+
 func TestConfigurationStartsNoProgram(t *testing.T) {
 	dir, mark := t.TempDir(), filepath.Join(t.TempDir(), "started")
 	write(t, dir, "a")

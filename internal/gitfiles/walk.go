@@ -4,13 +4,48 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
+	"strings"
 )
 
 // state is what a walk knows about a folder.
 type state struct {
 	all     bool // files that .gitignore does not match are added; otherwise only those that IgnoreFile keeps
 	ignored bool // .gitignore matches the folder or one above it
+}
+
+// inherited returns the patterns that the files .gitignore above dir have for its entries. Those that ignore a whole
+// folder on the way do not count, because the user has chosen that folder.
+func (l *lister) inherited() (patterns, error) {
+	top := repositoryOf(l.dir)
+	if top == "" && filepath.IsAbs(l.also) {
+		top = l.also
+	}
+	for ; top != ""; top = filepath.Dir(top) {
+		if way, err := filepath.Rel(top, l.dir); err != nil || way == "." {
+			break
+		} else if filepath.IsLocal(way) {
+			return readGitignores(top, filepath.ToSlash(way))
+		}
+	}
+	return nil, nil
+}
+
+// readGitignores is inherited for the way from a folder down to another one.
+func readGitignores(dir, way string) (list patterns, err error) {
+	for name := range strings.SplitSeq(way, "/") {
+		more, err := readGitignore(dir, ".")
+		if err != nil {
+			return nil, err
+		}
+		list, dir = append(list, more...), filepath.Join(dir, name)
+		ignored := list.excludes(list.last(name, true))
+		if list = list.inside(name); ignored || list.excludes(list.last("*", false)) { // as by dist/*
+			list = nil
+		}
+	}
+	return list, nil
 }
 
 // walk adds the files below a folder without git. ignore has the patterns of the files .gitignore above it.
