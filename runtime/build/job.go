@@ -70,7 +70,11 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 			without = append(without, filepath.ToSlash(rest))
 		}
 	}
-	files, err := gitfiles.Files(ctx, j.Context, without...)
+	query := gitfiles.Query{Dir: j.Context, Without: without}
+	if j.project.Source != j.Context {
+		query.Also = j.project.Source
+	}
+	files, err := query.Files(ctx)
 	if err != nil {
 		return "", err
 	}

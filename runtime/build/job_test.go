@@ -49,6 +49,17 @@ func TestTheBuilderGetsWhatGitSees(t *testing.T) {
 	}
 }
 
+func TestTheIgnoreFileOfTheApplicationCounts(t *testing.T) {
+	f := newFixture(t, texts{"web": "build = web\nbuild.files = git"}, texts{
+		"roboconf/.rbcignore": "*.pem\n", ".gitignore": ".env\n",
+		"web/Dockerfile": "FROM scratch\n", "web/key.pem": "", "web/.env": "",
+	})
+	var names []string
+	f.engine.inspect = func(b docker.Build) { names, _ = fs.Glob(os.DirFS(b.Context), "*") }
+	f.lock()
+	same(t, "the context", names, []string{"Dockerfile"})
+}
+
 func TestTheBuilderRunsOnlyAfterAChange(t *testing.T) {
 	f := newFixture(t, texts{"web": generated + "build.arg.A = $A"}, texts{"roboconf/Dockerfile": "FROM base\n", ".gitignore": "log"})
 	f.engine.images["base"] = "1"
