@@ -11,11 +11,16 @@ import (
 )
 
 // contextOf returns the context of a build that leaves out the files of the model; "" for any other.
-func contextOf(build, files string) string {
-	dir := sourceOf(build)
-	top, _, _ := strings.Cut(dir, "/")
-	if OutsideSource(top) || files != image.FilesGit && files != image.FilesProject {
+// It is "." for a context such as packages/web, whose files only Owns tells from those of the model.
+func contextOf(value func(key string) string) string {
+	dir, files, builder := sourceOf(value(image.KeyBuild)), value(image.KeyBuildFiles), value(image.KeyBuildBuilder)
+	leavesOut := files == image.FilesGit || files == image.FilesProject ||
+		builder == image.BuilderRailpack || builder == image.BuilderPack
+	switch top, _, _ := strings.Cut(dir, "/"); {
+	case !leavesOut || top == graphDir:
 		return ""
+	case OutsideSource(top):
+		return "."
 	}
 	return dir
 }
@@ -24,7 +29,7 @@ func contextOf(build, files string) string {
 func (r *Result) projects() []string {
 	list := r.GitSources()
 	for _, s := range r.Images { // any order: callers only search the list
-		if dir := contextOf(s.Values[image.KeyBuild], s.Values[image.KeyBuildFiles]); dir != "" {
+		if dir := contextOf(func(key string) string { return s.Values[key] }); dir != "" {
 			list = append(list, dir)
 		}
 	}

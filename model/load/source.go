@@ -181,13 +181,13 @@ func (f folder) gitSources() (list, contexts []string) {
 	entries, _ := fs.ReadDir(f.fsys, f.path(graphDir)) // the loader reports what it cannot read
 	for _, e := range entries {
 		text, _ := f.read(f.path(graphDir, e.Name(), RecipeFile))
-		if !strings.Contains(text, KeySource) && !strings.Contains(text, image.KeyBuildFiles) {
+		if !strings.Contains(text, KeySource) && !strings.Contains(text, image.KeyBuild+".") {
 			continue
 		}
 		v := readRecipe(RecipeFile, properties.Parse(text))
 		if dir, git := sourceIn(v); git {
 			list = append(list, dir)
-		} else if dir := contextOf(v.Valid(image.KeyBuild), v.Valid(image.KeyBuildFiles)); dir != "" {
+		} else if dir := contextOf(v.Valid); dir != "" {
 			contexts = append(contexts, dir)
 		}
 	}

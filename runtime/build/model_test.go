@@ -53,6 +53,26 @@ func TestAModelInTheContextIsLeftOut(t *testing.T) {
 	}
 }
 
+func TestACopyOfTheModelHasNoFilesOfTheProject(t *testing.T) {
+	for _, recipe := range []string{
+		"build = packages/web\nbuild.files = git", "build = packages/web\nbuild.files = project",
+		"build = jobs\nbuild.files = git", "build = .\nbuild.builder = railpack",
+	} {
+		f := newFixture(t, texts{"web": recipe}, texts{
+			"roboconf/.gitignore": ".env\n", "roboconf/.env": "", "roboconf/packages/web/.env": "",
+		})
+		stored := t.TempDir()
+		if err := template.Copy(t.Context(), f.Source, stored); err != nil {
+			t.Fatal(err)
+		}
+		for name, want := range map[string]bool{".env": false, "packages/web/.env": false, "graph/web/recipe.properties": true} {
+			if _, err := os.Stat(filepath.Join(stored, name)); (err == nil) != want {
+				t.Errorf("with %q, the copy has %s: %t", recipe, name, !want)
+			}
+		}
+	}
+}
+
 func TestAnImageThatOnlyACommandCreatesIsBuilt(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = .", "unused-task": "build = .", "unused": "build = ."}, texts{
 		"roboconf/commands/task.commands": "create unused-task-vm as task\ncreate unused-task as it under /task\n",
