@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -140,7 +139,7 @@ func (s *Settings) mavenProxies(list []mavenProxy) []mavenProxy {
 		except = append(except, cmp.Or(host, "*"), "*."+host)
 	}
 	for _, scheme := range []string{"https", "http"} {
-		if u, err := url.Parse(s.Proxy[scheme+"_proxy"]); err == nil && u.Host != "" {
+		if u, err := parseURL(s.Proxy[scheme+"_proxy"]); err == nil && u.Host != "" {
 			password, _ := u.User.Password()
 			list = append(list, mavenProxy{
 				ID: scheme, Protocol: scheme, Host: u.Hostname(), Port: cmp.Or(u.Port(), "80"),

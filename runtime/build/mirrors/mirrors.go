@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -192,10 +193,28 @@ func (s *Settings) credential(value string) string {
 	return value
 }
 
+// userInfo matches the scheme of a URL, and its name and password.
+var userInfo = regexp.MustCompile(`^([\w+.-]+://)([^@]*(?:@[^@/]*)*)@`)
+
+// parseURL is url.Parse for a password that may have characters such as ^ or %, which pip and npm accept.
+func parseURL(text string) (*url.URL, error) {
+	u, err := url.Parse(text)
+	found := userInfo.FindStringSubmatch(text)
+	if err == nil || found == nil {
+		return u, err
+	}
+	info := found[2]
+	if plain, err := url.PathUnescape(info); err == nil {
+		info = plain
+	}
+	escaped := strings.NewReplacer("%3A", ":", "+", "%20").Replace(url.QueryEscape(info))
+	return url.Parse(found[1] + escaped + "@" + text[len(found[0]):])
+}
+
 // addresses notes the credentials in URLs, and whether a build can reach them. It returns those of servers.
 func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 	for _, text := range texts {
-		u, err := url.Parse(text)
+		u, err := parseURL(text)
 		if err != nil || u.Host == "" {
 			continue
 		}

@@ -63,6 +63,17 @@ func TestWhatABuildGets(t *testing.T) {
 			},
 			lacks: []string{"/host", "private", "old", "77"}, masked: []string{"secret", "word", "poem"},
 		},
+		"passwords that are not escaped": {
+			env: []string{
+				"PIP_INDEX_URL=https://ann:a^b{c@pypi.corp/simple", "npm_config_registry=https://bob:100%sure@npm.corp/@a/",
+				"http_proxy=http://eve:p#s/s@localhost:3128",
+			},
+			has: []string{
+				"PIP_INDEX_URL=https://ann:a^b{c@pypi.corp/simple", "machine pypi.corp login ann password a^b{c",
+				`registry="https://bob:100%sure@npm.corp/@a/"`, "machine npm.corp login bob", "<password>p#s/s<",
+			},
+			masked: []string{"a^b{c", "100%sure", "p#s/s"}, local: []string{"localhost:3128"},
+		},
 		"uv": {
 			files: texts{".config/uv/uv.toml": "cache-dir = '/host'\n[[index]]\nname = 'a'\nurl = 'https://a/'\ndefault = true\n"},
 			has:   []string{"a=https://a/"}, lacks: []string{"/host"},

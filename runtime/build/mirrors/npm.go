@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/url"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -153,7 +152,7 @@ func (s *Settings) deriveFromNpm(values map[string]string) {
 			s.set(variable, value)
 		}
 	}
-	if u, err := url.Parse(s.vars["YARN_NPM_REGISTRY_SERVER"]); err == nil && u.Scheme == "http" {
+	if u, err := parseURL(s.vars["YARN_NPM_REGISTRY_SERVER"]); err == nil && u.Scheme == "http" {
 		s.set("YARN_UNSAFE_HTTP_WHITELIST", u.Hostname())
 	}
 	if s.vars["YARN_NPM_AUTH_TOKEN"]+s.vars["YARN_NPM_AUTH_IDENT"] != "" {
