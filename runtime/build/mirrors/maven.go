@@ -56,6 +56,21 @@ type mavenServer struct {
 	Configuration *inner `xml:"configuration"` // such as a header with a token
 }
 
+// tokens returns the values of the headers of a server, without a scheme such as Bearer.
+func (v mavenServer) tokens() (list []string) {
+	var headers struct {
+		Values []string `xml:"httpHeaders>property>value"`
+	}
+	if v.Configuration != nil {
+		_ = parseXML("<configuration>"+v.Configuration.XML+"</configuration>", &headers) // it was parsed with its file
+	}
+	for _, value := range headers.Values {
+		value = strings.TrimSpace(value)
+		list = append(list, value[strings.LastIndexByte(value, ' ')+1:])
+	}
+	return list
+}
+
 // mavenProfile is a profile of the settings, or a pom.xml.
 type mavenProfile struct {
 	ID           string       `xml:"id,omitempty"`
@@ -110,6 +125,9 @@ func (s *Settings) readMaven(project string) {
 		return
 	}
 	for _, v := range m.Servers {
+		for _, token := range v.tokens() {
+			s.credential(token)
+		}
 		if strings.Contains(s.credential(strings.TrimSpace(v.Password)), "{") { // "Password Encryption" of Maven
 			s.write("maven/.m2/settings-security.xml", s.text(s.home(".m2/settings-security.xml")))
 		}

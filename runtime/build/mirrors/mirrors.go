@@ -218,7 +218,7 @@ func (s *Settings) addresses(texts ...string) (servers []*url.URL) {
 		if err != nil || u.Host == "" {
 			continue
 		}
-		if password, has := u.User.Password(); has {
+		if password, _ := u.User.Password(); password != "" {
 			_, written, _ := strings.Cut(text[:strings.LastIndex(text, "@")], "://")
 			_, written, _ = strings.Cut(written, ":")
 			s.credential(password)

@@ -74,6 +74,15 @@ func TestWhatABuildGets(t *testing.T) {
 			},
 			masked: []string{"a^b{c", "100%sure", "p#s/s"}, local: []string{"localhost:3128"},
 		},
+		"tokens": {
+			files: texts{".m2/settings.xml": `<settings><mirrors><mirror><id>a</id><url>https://a/</url></mirror></mirrors>
+<servers><server><id>a</id><configuration><httpHeaders>
+<property><name>Private-Token</name><value> first </value></property>
+<property><name>Authorization</name><value>Bearer second</value></property>
+</httpHeaders></configuration></server></servers></settings>`},
+			env: []string{"PIP_INDEX_URL=https://third:@b/", "GOPROXY=https://fourth@c"},
+			has: []string{"<value> first </value>"}, masked: []string{"first", "second", "third", "fourth"},
+		},
 		"uv": {
 			files: texts{".config/uv/uv.toml": "cache-dir = '/host'\n[[index]]\nname = 'a'\nurl = 'https://a/'\ndefault = true\n"},
 			has:   []string{"a=https://a/"}, lacks: []string{"/host"},
