@@ -3,10 +3,12 @@ package build
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -85,15 +87,18 @@ const fallbackPause = 5 * time.Second
 
 // prepareFallback returns the name of the image that replaces a base, and what it has.
 func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has string, err error) {
-	f := fallbackFor(b)
+	var mu sync.Mutex
+	f, mask := fallbackFor(b), strings.NewReplacer()
 	f.Files = func(dir string) (map[string][]byte, error) {
 		s, err := mirrors.Read(ctx, j.project.Mirrors, j.Context)
 		if err != nil {
 			return nil, err
 		}
+		mu.Lock()
+		defer mu.Unlock()
+		mask = strings.NewReplacer(masks(s)...)
 		return s.Files(dir)
 	}
-	var mu sync.Mutex
 	var last time.Time
 	progress := func(text string) {
 		mu.Lock()
@@ -104,10 +109,12 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 			return
 		}
 		last = time.Now()
-		j.progress("  " + text)
+		j.progress("  " + mask.Replace(text))
 	}
-	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil || j.Platform == "" {
-		return name, has, err
+	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil {
+		return "", "", errors.New(mask.Replace(err.Error()))
+	} else if j.Platform == "" {
+		return name, has, nil
 	}
 	id, err := j.engine.Find(ctx, name, j.Platform)
 	if err == nil && id == "" {

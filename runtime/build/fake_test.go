@@ -37,6 +37,8 @@ type fakeEngine struct {
 	pullErr   error
 	fallbacks []docker.Fallback
 	inspect   func(docker.Build) // while its files exist
+
+	fallbackFailure string // what the script of a fallback prints before it fails; "" if it succeeds
 }
 
 func (e *fakeEngine) Build(
@@ -82,7 +84,12 @@ func (e *fakeEngine) Tag(_ context.Context, _ string, tags []string) error {
 	return nil
 }
 
-func (e *fakeEngine) PrepareFallback(_ context.Context, f docker.Fallback, _ docker.Progress) (string, string, error) {
+func (e *fakeEngine) PrepareFallback(_ context.Context, f docker.Fallback, progress docker.Progress) (string, string, error) {
+	if e.fallbackFailure != "" {
+		_, err := f.Files("/files")
+		progress(e.fallbackFailure)
+		return "", "", errors.Join(err, errors.New(e.fallbackFailure))
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	name := "fallback:" + append(f.Packages, "plain")[0]

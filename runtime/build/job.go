@@ -170,9 +170,7 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 		j.warn("your mirror or proxy at %s is on the loopback of this host, which a build only reaches with %s = host",
 			strings.Join(s.Loopback, ", "), image.KeyBuildNetwork)
 	}
-	for _, credential := range s.Credentials {
-		b.Replace = append(b.Replace, credential, "***")
-	}
+	b.Replace = append(b.Replace, masks(s)...)
 	if j.engine.IsClassic(ctx) {
 		j.warn("your proxy applies, but not your mirrors and certificates, because the classic builder has no " +
 			"secrets; install the docker command with buildx")
@@ -200,6 +198,14 @@ func (j *job) addMirrors(ctx context.Context, b *docker.Build, dir string) error
 	}
 	b.Text, b.Replace = text, append([]string{flags, "", command, ""}, b.Replace...)
 	return nil
+}
+
+// masks returns pairs of a credential and what is shown in its place.
+func masks(s *mirrors.Settings) (pairs []string) {
+	for _, credential := range s.Credentials {
+		pairs = append(pairs, credential, "***")
+	}
+	return pairs
 }
 
 // warn says something now, and again if the build fails.

@@ -151,6 +151,18 @@ func TestMirrorsAreOnlyInSecrets(t *testing.T) {
 	f.failure("127.0.0.1:8443 is on the loopback of this host, which a build only reaches with build.network = host")
 }
 
+func TestAFallbackShowsNoCredentials(t *testing.T) {
+	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": "# fallback: git\nFROM golang"})
+	f.Mirrors.Env = []string{"GOPROXY=https://token@go.corp"}
+	f.engine.pullErr, f.engine.fallbackFailure = errors.New("no such host"), "reading https://token@go.corp/list: 401"
+	f.Progress = func(text string) {
+		if strings.Contains(text, "token") {
+			t.Errorf("the progress is %q", text)
+		}
+	}
+	f.failure("reading https://***@go.corp/list: 401")
+}
+
 func TestTheClassicBuilderGetsTheProxy(t *testing.T) {
 	f := newFixture(t, texts{"web": generated}, texts{"roboconf/Dockerfile": "FROM a\nRUN --mount=type=cache,target=/c make\n"})
 	f.engine.classic, f.Mirrors.Env = true, []string{"https_proxy=http://proxy:1"}
