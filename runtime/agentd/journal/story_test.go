@@ -540,3 +540,17 @@ func TestVersion1(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// A journal of version 4 is replayed as the release dc3502be did, which wrote it in a story.
+func TestVersion4(t *testing.T) {
+	j, left, err := Open(copied(t, "testdata/version4"), "boot", Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if left.Memory == nil || left.Config.Scope != "/vm" || left.Steps != 9 || len(left.Outbox) != 10 || left.Torn != 0 {
+		t.Errorf("it is read as %+v", left)
+	}
+	if err := j.Close(); err != nil {
+		t.Error(err)
+	}
+}
