@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -53,17 +52,7 @@ func TestFilesTravelBeforeAnythingStops(t *testing.T) {
 		for range events {
 			more = s.Move()
 		}
-		data, err := manager.EncodeJournal(s.Manager.Journal())
-		if err != nil {
-			t.Fatal(err)
-		}
-		stored, err := manager.DecodeJournal(data)
-		if err != nil || stored.Damaged() != nil {
-			t.Fatal(err, stored.Damaged())
-		}
-		s.KillManager(manager.Restore(manager.Config{Epoch: "next", Pretend: true}, stored), false)
-		s.InjectManager(s.Manager.Restored())
-		s.InjectManager(fsm.Connected{})
+		s.restartManager(false)
 		s.expect(manager.RolloutDone, "bb")
 
 		asked, fetched := map[string]bool{}, map[string]bool{}

@@ -204,6 +204,22 @@ func TestRemovedMachineIsDrained(t *testing.T) {
 	}
 }
 
+// restartManager kills the manager, and starts another one from its stored state. For lose, see KillManager.
+func (s *site) restartManager(lose bool) {
+	s.t.Helper()
+	data, err := manager.EncodeJournal(s.Manager.Journal())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	stored, err := manager.DecodeJournal(data)
+	if err != nil || stored.Damaged() != nil {
+		s.t.Fatal(err, stored.Damaged())
+	}
+	s.KillManager(manager.Restore(manager.Config{Epoch: "next", Pretend: true, CheckEvery: 5 * time.Second}, stored), lose)
+	s.InjectManager(s.Manager.Restored())
+	s.InjectManager(fsm.Connected{})
+}
+
 // P3: a manager that is killed after any event goes on from its stored state, to the same end.
 func TestRolloutSurvivesItsManager(t *testing.T) {
 	for _, lose := range []bool{false, true} {
@@ -213,17 +229,7 @@ func TestRolloutSurvivesItsManager(t *testing.T) {
 			for range events {
 				more = s.Move()
 			}
-			data, err := manager.EncodeJournal(s.Manager.Journal())
-			if err != nil {
-				t.Fatal(err)
-			}
-			stored, err := manager.DecodeJournal(data)
-			if err != nil || stored.Damaged() != nil {
-				t.Fatal(err, stored.Damaged())
-			}
-			s.KillManager(manager.Restore(manager.Config{Epoch: "next", Pretend: true, CheckEvery: 5 * time.Second}, stored), lose)
-			s.InjectManager(s.Manager.Restored())
-			s.InjectManager(fsm.Connected{})
+			s.restartManager(lose)
 			s.expect(manager.RolloutDone, "bb")
 			s.expectUpToDate(next)
 			if starts := strings.Count(fmt.Sprint(s.Runs), "start /web"); starts != 2 {
