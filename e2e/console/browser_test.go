@@ -188,15 +188,24 @@ func (b *browser) audit(view string) {
 		}
 	}
 	b.checkNames(view)
-	// Two more, because the focus leaves the page between the last control and the first one.
-	tabs := eval[int](b, "audit.reached = new WeakSet(), audit.controls().length + 2")
 	b.run(chromedp.EmulateViewport(1024, 720))
 	b.screenshot(view)
-	b.run(chromedp.KeyEvent(strings.Repeat(kb.Tab, tabs)))
-	if names := eval[[]string](b, "audit.unreached()"); len(names) > 0 {
+	if names := b.missedByTab(); len(names) > 0 {
 		b.t.Errorf("%s: the Tab key does not reach %q", view, names)
 	}
 	b.checkConsole()
+}
+
+// missedByTab walks from the top of the page to its end with the Tab key, and returns the controls that it has missed.
+// The walk must not leave the page: Chromium then gives the focus back to the first control at a time of its own,
+// which undoes the keys that came in between.
+func (b *browser) missedByTab() []string {
+	b.t.Helper()
+	eval[bool](b, "audit.beginWalk(), true")
+	for keys := 0; eval[bool](b, "audit.walksOn(%d)", keys); keys++ {
+		b.run(chromedp.KeyEvent(kb.Tab))
+	}
+	return eval[[]string](b, "audit.endWalk()")
 }
 
 // checkNames looks for controls without a name in the accessibility tree.

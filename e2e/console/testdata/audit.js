@@ -9,6 +9,23 @@ window.audit = {
   reached: new WeakSet(),
   unreached: () => audit.controls().filter(element => !audit.reached.has(element)).map(audit.nameOf),
 
+  // Puts the focus before the first control, and one more control after the last one, which shows that Tab gets out.
+  beginWalk() {
+    const start = Object.assign(document.createElement('span'), {tabIndex: -1});
+    const end = Object.assign(document.createElement('span'), {tabIndex: 0, ariaLabel: 'the end of the page'});
+    audit.scope().prepend(start);
+    audit.scope().append(end);
+    start.focus();
+    Object.assign(audit, {start, end, reached: new WeakSet()});
+  },
+  walksOn: keys => document.activeElement !== audit.end && keys <= audit.controls().length,
+  endWalk() {
+    const names = audit.unreached();
+    audit.start.remove();
+    audit.end.remove();
+    return names;
+  },
+
   // Returns the texts whose contrast is below 4.5:1, by the formulas of WCAG 2.2 for success criterion 1.4.3.
   faint() {
     const canvas = new OffscreenCanvas(1, 1).getContext('2d', {willReadFrequently: true});
