@@ -86,6 +86,7 @@ func (s story) stopMySQLAndReadWhy() {
 	s.until("document.activeElement.textContent === 'Stop'") // after all these updates
 
 	s.press("/app1/tomcat/guestbook")
+	s.see("aside h2", "/app1/tomcat/guestbook") // the details of MySQL have the same advice
 	s.see("aside", "→ start /back/mysql")
 	s.audit("instances")
 	s.enter("Filter by path, component or state", "mysql back stopped")
