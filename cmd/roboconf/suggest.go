@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -108,6 +109,9 @@ func unknownSubcommand(cmd *cobra.Command, args []string) error {
 // flagError adds advice to an error in the flags of a command.
 func flagError(cmd *cobra.Command, err error) error {
 	advice := fmt.Sprintf("see %s --help", cmd.CommandPath())
+	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is && errors.Is(err, strconv.ErrRange) {
+		return fmt.Errorf("--%s %s: the number is out of range; %s", invalid.GetFlag().Name, invalid.GetValue(), advice)
+	}
 	missing, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
 		return fmt.Errorf("%w; %s", err, advice)

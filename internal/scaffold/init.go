@@ -230,8 +230,10 @@ func Outdated(ctx context.Context, model string, env lookup) string {
 	switch {
 	case err != nil:
 		return fmt.Sprintf("the files of the project changed, and cannot be converted now (%v)", err)
-	case !maps.Equal(textsOf(app), b.texts()):
-		return "the model no longer matches " + strings.Join(app.Sources, " and ")
+	case maps.Equal(textsOf(app), b.texts()):
+		return ""
+	case app.Language != "": // its code counts too
+		return "the model no longer matches the files of the project"
 	}
-	return ""
+	return "the model no longer matches " + strings.Join(app.Sources, " and ")
 }

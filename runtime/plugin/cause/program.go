@@ -177,6 +177,14 @@ func (f Finding) MissingVariable() string {
 	return ""
 }
 
+// refusedPassword matches the errors 28P01 of PostgreSQL and 1045 of MySQL.
+var refusedPassword = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`password authentication failed for user|Access denied for user .*using password`)
+})
+
+// RefusedPassword reports whether a database has refused the password of the program.
+func (f Finding) RefusedPassword() bool { return refusedPassword().MatchString(f.Text) }
+
 // portInUse matches EADDRINUSE in the words of the C libraries, of Node.js, gunicorn and Spring Boot.
 var portInUse = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)EADDRINUSE|(address|connection|port \d+) (is |was )?(already )?in use`)

@@ -123,6 +123,18 @@ func TestFinding(t *testing.T) {
 	}
 }
 
+func TestRefusedPassword(t *testing.T) {
+	for text, want := range map[string]bool{
+		`pq: password authentication failed for user "shop"`:                      true,
+		`Error: Access denied for user 'root'@'172.18.0.3' (using password: YES)`: true,
+		`Error: Access denied for user 'shop'@'%' to database 'other'`:            false,
+	} {
+		if got := (Finding{Text: text}).RefusedPassword(); got != want {
+			t.Errorf("%s: %v", text, got)
+		}
+	}
+}
+
 func TestMissingVariable(t *testing.T) {
 	for text, want := range map[string]string{
 		"KeyError: 'SECRET_KEY'":                                                "SECRET_KEY",

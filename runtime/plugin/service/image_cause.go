@@ -62,7 +62,7 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 	if r.Cause.File == "" {
 		r.Cause.Output = f.Text
 	}
-	if fix := want.variableFix(f); fix != "" {
+	if fix := want.fixFor(f); fix != "" {
 		r.Error += "; " + fix
 	}
 	return r
@@ -98,14 +98,17 @@ func (v *service) explainUnready(err error) (message, output string) {
 		a.fix = ""
 	}
 	message = problemOf(err) + ", after " + f.Text
-	if fix := cmp.Or(want.variableFix(f), a.fix); fix != "" {
+	if fix := cmp.Or(want.fixFor(f), a.fix); fix != "" {
 		message += "; " + fix
 	}
 	return message, f.Text
 }
 
-// variableFix says how to set the variable that the program lacks; "" if it lacks none.
-func (want command) variableFix(f cause.Finding) string {
+// fixFor says what to do about a refused password or a missing variable; "" for other findings.
+func (want command) fixFor(f cause.Finding) string {
+	if f.RefusedPassword() {
+		return "a database keeps the password of its first start with its data, so use that one, or change it in the database"
+	}
 	name := f.MissingVariable()
 	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
 		return ""
