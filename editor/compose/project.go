@@ -195,7 +195,8 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 		s.Name = c.freeName(next.name)
 		c.setCommand(&s, d, next.command)
 		if p.isGenerated() {
-			p.commands[s.Name] = cmp.Or(next.command, p.Start)
+			_, server, _ := strings.Cut(p.Start, " && exec ") // what comes before only prepares it
+			p.commands[s.Name] = cmp.Or(next.command, server, p.Start)
 		}
 		if release != "" {
 			s.DependsOn[release] = types.ServiceDependency{Condition: types.ServiceConditionCompletedSuccessfully, Required: true}

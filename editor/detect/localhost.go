@@ -33,7 +33,8 @@ var (
 	// localRedis matches a client of Redis with the default address.
 	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis)\(\s*(?:\)|(?:host\s*=\s*)?["']` + loopback + `)|` + loopback + `:6379`)
 	// hasDefault matches a line in which that address only stands in for a variable.
-	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|\|\||\?\?|\bor\b|default["']?\s*=|\$\{\w+:|^\s*(#|//|\*)`)
+	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|` +
+		`\|\||\?\?|\bor\b|default["']?\s*=|\$\{\w+:|^\s*(#|//|\*)`)
 	// computed matches a value that the program puts together.
 	computed = regexp.MustCompile("[\"'`{}$]|%[sv(]")
 )

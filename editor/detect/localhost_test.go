@@ -18,7 +18,7 @@ func TestServersOnLocalhost(t *testing.T) {
 		{PostgreSQL, `URI = "postgresql+psycopg2://ann:a%40b@127.0.0.1:5433/shop?x=1"`, local(5433, "ann", "a@b", "shop")},
 		{PostgreSQL, `sql.Open("postgres://"+user+":"+password+"@localhost:"+port+"/postgres")`, local(0, "", "", "")},
 		{PostgreSQL, `connect("host=localhost port=5432 user=ann dbname=shop sslmode=disable")`, local(5432, "ann", "", "shop")},
-		{PostgreSQL, "'default': {\n'NAME': 'shop',\n'USER': 'ann',\n'HOST': 'localhost',\n'PORT': '5432'}", local(5432, "ann", "", "shop")},
+		{PostgreSQL, "{\n'NAME': 'shop',\n'USER': 'ann',\n'HOST': 'localhost',\n'PORT': '5432'}", local(5432, "ann", "", "shop")},
 		{MariaDB, `sql.Open("mysql", "root:top@tcp(localhost:3306)/shop")`, local(3306, "root", "top", "shop")},
 		{MariaDB, "port = 3000\npool({host: 'localhost',\nuser: 'root',\npassword: '',\ndatabase: 'shop'})", local(0, "root", "", "shop")},
 		{MariaDB, "app.config['MYSQL_HOST'] = 'localhost'\napp.config['MYSQL_DB'] = 'shop'", local(0, "", "", "shop")},

@@ -232,6 +232,8 @@ func (p *project) installLine(s scope) string {
 	default:
 		add(s == production, "--production")
 		add(m.frozen, "--frozen-lockfile")
+		// Its 30 s run out while it unpacks large packages on a busy machine (yarnpkg/yarn, issue 8242).
+		add(true, "--network-timeout 300000")
 	}
 	return strings.Join(words, " ")
 }

@@ -27,6 +27,11 @@ var standard = strings.Fields(`__future__ abc argparse array ast asyncio atexit 
 
 var importLine = regexp.MustCompile(`(?m)^(?:from|import) +(\w+)`)
 
+// onDemand are the libraries that FastAPI imports when a program uses these features (its manual, "Dependencies").
+var onDemand = map[string]*regexp.Regexp{
+	"jinja2": regexp.MustCompile(`Jinja2Templates`), "python-multipart": regexp.MustCompile(`\b(Form\(|UploadFile|request\.form\()`),
+}
+
 // guessLibraries adds the well-known libraries that a program without a manifest imports, and names the others.
 func (p *project) guessLibraries() {
 	var unknown []string
@@ -49,7 +54,12 @@ func (p *project) guessLibraries() {
 			}
 		}
 	}
-	if len(p.added) > 0 {
+	for library, sign := range onDemand {
+		if p.uses("fastapi", "starlette") && !p.uses(library) && len(p.Search(sign, ".py")) > 0 {
+			p.added = append(p.added, library)
+		}
+	}
+	if slices.Sort(p.added); len(p.added) > 0 {
 		p.Note(p.libraries[0].at, "no file lists the libraries, so the newest versions are installed of: %s; "+
 			"list them in requirements.txt", strings.Join(p.added, ", "))
 	}
