@@ -302,7 +302,9 @@ func TestFailedUpdateIsRestarted(t *testing.T) {
 			"graph/Web/scripts/update.sh": sh("exit 1"),
 		})
 		s.Expect("/vm/web")
-		s.Up()
+		s.Open()
+		wantIs(t, s.update(forward).err, api.ErrStuck) // the export arrives after its start
+		s.succeed(forward, 3)
 		s.Set("/vm/db", lifecycle.DeployedStopped)
 		s.Events.Await(t, "a failed update", func(managerd.App) bool { return s.status("/vm/web").UpdateFailed() })
 		s.Set("/vm/db", lifecycle.DeployedStarted)

@@ -31,7 +31,7 @@ func (m *Manager) confirm(a *app, op Confirm) {
 // Unanswered returns the sorted ids of the operations for which the manager has an open question to an agent.
 func (m *Manager) Unanswered(name string) (ids []string) {
 	if a := m.apps[name]; a != nil {
-		for _, r := range a.asked { // they are sorted below
+		for _, r := range a.asked { // any order: they are sorted below
 			if r.own && r.corr != "" && a.reachable(r.host) {
 				ids = append(ids, r.corr)
 			}

@@ -60,7 +60,7 @@ func (j *journal) record(steps []eventloop.Step) error {
 	var keep []store.Step
 	for _, s := range steps {
 		if s.Saves {
-			keep = append(keep, store.Step{At: s.At, Event: manager.JournalEvent(s.Event, s.Effects), History: history(s)})
+			keep = append(keep, store.Step{At: s.At, Event: manager.JournalEvent(s.Event, s.Effects), History: unlessQuestion(s)})
 		}
 	}
 	if keep == nil {
@@ -113,6 +113,15 @@ func (j *journal) close() error {
 	return errors.Join(j.Compact(j.state.Journal(), j.Mark()), j.Close())
 }
 
+// unlessQuestion is history, but has no record for a step that only asks the agents.
+func unlessQuestion(s eventloop.Step) []store.Record {
+	do, _ := s.Event.(manager.Do)
+	if _, onlyAsks := do.Op.(manager.Confirm); onlyAsks {
+		return nil
+	}
+	return history(s)
+}
+
 // history returns the records of a step that users can read later.
 func history(s eventloop.Step) []store.Record {
 	var list []store.Record
@@ -123,9 +132,7 @@ func history(s eventloop.Step) []store.Record {
 	do, _ := s.Event.(manager.Do)
 	switch e := s.Event.(type) {
 	case manager.Do:
-		if _, onlyAsks := e.Op.(manager.Confirm); !onlyAsks {
-			add("operation", e.App, "", e.ID, operationWords(e.Op)).Failed = whollyRefused(e, s)
-		}
+		add("operation", e.App, "", e.ID, operationWords(e.Op)).Failed = whollyRefused(e, s)
 	case manager.MachineCreated:
 		if e.Error == "" {
 			add("created", e.App, e.Path, "", fmt.Sprintf("machine of generation %d", e.Gen))
