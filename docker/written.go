@@ -204,7 +204,7 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.Fi
 		_, err = chosen.Seek(0, io.SeekStart)
 	}
 	if err == nil {
-		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: chosen})
+		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: io.NopCloser(chosen)})
 	}
 	return err
 }
