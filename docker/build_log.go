@@ -15,6 +15,7 @@ import (
 
 const (
 	lastBuildLines = 20
+	firstErrors    = 6
 	buildLineWidth = 100 // of progress; a failure shows more
 	longestLine    = 2000
 	// A step is reported once it has run for a tick, because the next line may say that it is cached.
@@ -40,7 +41,19 @@ type buildStep struct {
 	line   int    // of the Dockerfile
 	base   string // the image that it looks for
 	output []string
-	shown  bool // it was reported, or need not be
+	errors []string // the first lines with an error that output no longer has
+	shown  bool     // it was reported, or need not be
+}
+
+// errorLine matches the messages of compilers and downloads, which npm and pip follow with long reports of their own.
+var errorLine = regexp.MustCompile(`\b(error|fatal): |\b(ENOTFOUND|EAI_AGAIN|ECONNREFUSED|ETIMEDOUT)\b`)
+
+// add adds a line to the output of a step.
+func (s *buildStep) add(line string) {
+	if len(s.output) == lastBuildLines && len(s.errors) < firstErrors && errorLine.MatchString(s.output[0]) {
+		s.errors = append(s.errors, s.output[0])
+	}
+	s.output = lastLines(s.output, line)
 }
 
 // buildLog reads the output of a builder.
@@ -130,7 +143,8 @@ func (l *buildLog) line(line string) {
 		l.failed, l.recent = l.classic(line, found[1], found[2]), ""
 		l.begun = append(l.begun, l.failed)
 	} else if l.failed != nil && len(l.steps) == 0 {
-		l.failed.output, l.recent = lastLines(l.failed.output, line), line
+		l.failed.add(line)
+		l.recent = line
 	} else if len(l.file) == 0 && len(l.steps) == 0 { // a builder without a Dockerfile
 		l.recent = line
 	}
@@ -167,13 +181,15 @@ func (l *buildLog) vertex(number, text string) {
 		l.steps[number] = l.newVertex(text)
 		l.begun = append(l.begun, l.steps[number])
 	case output != nil:
-		s.output, l.recent = lastLines(s.output, output[1]), output[1]
+		s.add(output[1])
+		l.recent = output[1]
 	case text == "CACHED":
 		s.shown = true
 	case strings.HasPrefix(text, "DONE"):
 		s.shown = s.shown || s.base != "" || strings.Contains(s.name, "] FROM ") // these are never cached
 	case strings.HasPrefix(text, "ERROR"):
-		s.output, l.failed = lastLines(s.output, text), cmp.Or(l.failed, s)
+		s.add(text)
+		l.failed = cmp.Or(l.failed, s)
 	case text != s.name && strings.Contains(text, "B / "): // the download of a layer
 		_, l.recent, _ = strings.Cut(text, " ")
 	}
@@ -215,6 +231,9 @@ func (l *buildLog) failure() *BuildError {
 		e.Reason = "the base image " + s.base + " could not be pulled; check its name, the network and docker login"
 	} else if s != nil {
 		e.Line, e.Output, e.Reason = s.line, s.output, "the step "+s.name+" failed"
+		if s.errors != nil {
+			e.Output = slices.Concat(s.errors, []string{"..."}, s.output)
+		}
 	}
 	for _, line := range l.last {
 		if found := sourceLine.FindStringSubmatch(line); found != nil {
