@@ -52,7 +52,7 @@ func takeDown(cmd *cobra.Command, s streams, args []string, volumes bool) error 
 	}
 	what := deployedAs(root, folderOf(args))
 	if len(args) == 0 && !usesLogin(what) {
-		if what, err = meant(s, root); err != nil {
+		if what, err = meant(s, root, volumes); err != nil {
 			return err
 		}
 	}
@@ -180,14 +180,14 @@ func sayVolumes(s streams, of selector, r api.Removal) {
 }
 
 // meant returns the deployment to remove if the user names none: that of the current folder, or the only one. If the
-// current folder contains an application that is not deployed, no other deployment is chosen.
-func meant(s streams, root string) (string, error) {
+// current folder contains an application that is not deployed, no other deployment is chosen; its volumes may be meant.
+func meant(s streams, root string, volumes bool) (string, error) {
 	here := deployedAs(root, currentFolder())
 	all, err := hostAt(root).List()
 	if _, wrong := hostAt(root).Find(here); !errors.Is(wrong, api.ErrNoDeployment) {
 		return here, nil
 	}
-	if err != nil || len(all) == 0 {
+	if err != nil || len(all) == 0 || volumes && isApplication(currentFolder()) {
 		return here, err
 	}
 	if len(all) == 1 && !isApplication(currentFolder()) {
