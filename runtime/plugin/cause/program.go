@@ -177,13 +177,33 @@ func (f Finding) MissingVariable() string {
 	return ""
 }
 
-// refusedPassword matches the errors 28P01 of PostgreSQL and 1045 of MySQL.
-var refusedPassword = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`password authentication failed for user|Access denied for user .*using password`)
+// DatabaseProblem is why a program cannot use its database.
+type DatabaseProblem uint8
+
+// The problems that DatabaseProblem knows.
+const (
+	NoDatabaseProblem DatabaseProblem = iota
+	RefusedPassword
+	MissingTable
+	NoLocalServer
+)
+
+// databaseProblems has a group for each problem, with the words of PostgreSQL, MySQL, SQLite and their drivers.
+var databaseProblems = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(password authentication failed for user|Access denied for user .*using password)|` +
+		`(no such table|relation \S+ does not exist|Table \S+ doesn't exist)|` +
+		`((?:127\.0\.0\.1|::1\]?|localhost)(?::|\W+port )(?:5432|3306|6379|27017)\b)`)
 })
 
-// RefusedPassword reports whether a database has refused the password of the program.
-func (f Finding) RefusedPassword() bool { return refusedPassword().MatchString(f.Text) }
+// DatabaseProblem returns the problem that the finding names.
+func (f Finding) DatabaseProblem() DatabaseProblem {
+	for n, group := range databaseProblems().FindStringSubmatch(f.Text) {
+		if n > 0 && group != "" {
+			return DatabaseProblem(n)
+		}
+	}
+	return NoDatabaseProblem
+}
 
 // portInUse matches EADDRINUSE in the words of the C libraries, of Node.js, gunicorn and Spring Boot.
 var portInUse = sync.OnceValue(func() *regexp.Regexp {

@@ -123,14 +123,18 @@ func TestFinding(t *testing.T) {
 	}
 }
 
-func TestRefusedPassword(t *testing.T) {
-	for text, want := range map[string]bool{
-		`pq: password authentication failed for user "shop"`:                      true,
-		`Error: Access denied for user 'root'@'172.18.0.3' (using password: YES)`: true,
-		`Error: Access denied for user 'shop'@'%' to database 'other'`:            false,
+func TestDatabaseProblem(t *testing.T) {
+	for text, want := range map[string]DatabaseProblem{
+		`pq: password authentication failed for user "shop"`:                      RefusedPassword,
+		`Error: Access denied for user 'root'@'172.18.0.3' (using password: YES)`: RefusedPassword,
+		`Error: Access denied for user 'shop'@'%' to database 'other'`:            NoDatabaseProblem,
+		`OperationalError: (sqlite3.OperationalError) no such table: user`:        MissingTable,
+		`panic: dial tcp 127.0.0.1:3306: connect: connection refused`:             NoLocalServer,
+		`connection to server at "localhost" (127.0.0.1), port 5432 failed`:       NoLocalServer,
+		`Error: connect ECONNREFUSED 127.0.0.1:8080`:                              NoDatabaseProblem,
 	} {
-		if got := (Finding{Text: text}).RefusedPassword(); got != want {
-			t.Errorf("%s: %v", text, got)
+		if got := (Finding{Text: text}).DatabaseProblem(); got != want {
+			t.Errorf("%s: %v, want %v", text, got, want)
 		}
 	}
 }

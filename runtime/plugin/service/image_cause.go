@@ -104,10 +104,15 @@ func (v *service) explainUnready(err error) (message, output string) {
 	return message, f.Text
 }
 
-// fixFor says what to do about a refused password or a missing variable; "" for other findings.
+// fixFor says what to do about a problem with the database or a missing variable; "" for other findings.
 func (want command) fixFor(f cause.Finding) string {
-	if f.RefusedPassword() {
+	switch problem := f.DatabaseProblem(); {
+	case problem == cause.RefusedPassword:
 		return "a database keeps the password of its first start with its data, so use that one, or change it in the database"
+	case problem == cause.MissingTable:
+		return "name the command that creates the tables in a Procfile, as release: COMMAND, and run roboconf init"
+	case problem == cause.NoLocalServer && want.image != nil && len(want.image.Localhost) == 0:
+		return "no database runs on its own machine; add one with roboconf init --needs, and read its address from the variables"
 	}
 	name := f.MissingVariable()
 	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
