@@ -57,6 +57,22 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 	return s.Name
 }
 
+// avoidServerPorts gives the program another port than those at which it looks for its servers, unless the user chose it.
+func (c *conversion) avoidServerPorts() {
+	p := c.program
+	var taken []int
+	for _, s := range c.project.Services { // any order: the list is only searched
+		for _, port := range s.Ports {
+			if c.serviceOf(s) != "" {
+				taken = append(taken, portNumber(c.resolve(port.Published)))
+			}
+		}
+	}
+	for p.isGenerated() && p.Project.Port == 0 && slices.Contains(taken, int(p.Port)) {
+		p.Port++
+	}
+}
+
 // relayServer lets the program reach a server on localhost, as on the machine of its developers: at the port that the
 // Compose file publishes, else at that of the code, else at the usual one.
 func (c *conversion) relayServer(b *Binding) {

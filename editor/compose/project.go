@@ -82,6 +82,7 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 func (c *conversion) addProgram(described Program) error {
 	p := &program{Program: described, commands: map[string]string{}}
 	c.program = p
+	c.avoidServerPorts()
 	d, file, err := c.readDockerfile()
 	if err != nil {
 		return err

@@ -18,12 +18,21 @@ var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database
 // besideFile matches a line whose path begins at the folder of its file, and not at that of the program.
 var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
 
+// baseOf returns the folder at which the path in a line of a file begins. Each dirname and parent goes up.
+func baseOf(file, line string) string {
+	ups := strings.Count(line, "dirname(") + strings.Count(line, ".parent")
+	if strings.Contains(line, "__file__") || strings.Contains(line, "import.meta.url") {
+		ups-- // the first one leads to the folder of the file
+	}
+	return path.Join(path.Dir(file), strings.Repeat("../", max(ups, 0)))
+}
+
 // findData adds the files and folders in which the code keeps data, because a new image would lose them.
 func (p *Project) findData(d *Description) {
 	add := func(at Place, name string) {
 		folder := name[len(strings.TrimSuffix(name, "/")):]
 		if name = strings.TrimPrefix(name, "/"); besideFile.MatchString(p.LineAt(at)) {
-			name = path.Join(path.Dir(at.File), name)
+			name = path.Join(baseOf(at.File, p.LineAt(at)), name)
 		}
 		name = path.Clean(name) + folder
 		known := func(have string) bool {

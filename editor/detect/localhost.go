@@ -22,10 +22,11 @@ type Local struct {
 const loopback = `(?:localhost|127\.0\.0\.1)\b`
 
 var (
-	// localURL matches a URL, or a data source name of Go's MySQL driver. Its groups are the server, the user, the password,
-	// the port and the database.
-	localURL = regexp.MustCompile(`(?:(postgres|mysql|mongodb|redis|amqp)[\w+]*://|["'` + "`" + `])(?:([^\s:@/]*)(?::([^\s/]*))?@)?` +
-		`(?:tcp\()?` + loopback + `(?::(\d+))?\)?(?:/([\w-]+))?`)
+	// The groups of localURL are the server, the user, the password, the port and the database.
+	localURL = regexp.MustCompile(`(postgres|mysql|mongodb|redis|amqp)[\w+]*://(?:([^\s:@/]*)(?::([^\s/]*))?@)?` +
+		loopback + `(?::(\d+))?(?:/([\w-]+))?`)
+	// localDSN has the same for Go's MySQL driver, whose default is localhost (its README, "DSN"). It has no server.
+	localDSN = regexp.MustCompile(`()"(\w+)(?::([^\s"]*))?@(?:(?:tcp)?\(` + loopback + `(?::(\d+))?\))?/([\w-]+)`)
 	// localHost matches a setting with the host. Those of the account are in the lines around it.
 	localHost    = regexp.MustCompile(`(?i)host(?:name)?["']?\]?\s*(?:=>|:=|[:=])\s*["']?` + loopback)
 	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME)|port)` +
@@ -44,7 +45,7 @@ func (p *Project) findLocalServers(d *Description) {
 	for n, need := range d.Needs {
 		if before, known := p.Local[need.Service]; known {
 			d.Needs[n].Local = &before
-		} else if !slices.ContainsFunc(strings.Fields(kinds[need.Service.index()].urls), p.mentions) {
+		} else if !slices.ContainsFunc(p.urlVariables(need.Service), p.mentions) {
 			d.Needs[n].Local = p.findLocal(need.Service)
 		}
 	}
@@ -52,8 +53,8 @@ func (p *Project) findLocalServers(d *Description) {
 
 // findLocal returns the first fixed address of a service; nil if the code has none.
 func (p *Project) findLocal(s Service) *Local {
-	for _, m := range p.searchFixed(localURL) {
-		if named, _ := ServiceNamed(m.Groups[1]); named == s || s == MariaDB && strings.Contains(m.Groups[0], "@tcp(") {
+	for _, m := range slices.Concat(p.searchFixed(localURL), p.searchFixed(localDSN)) {
+		if named, _ := ServiceNamed(cmp.Or(m.Groups[1], "mysql")); named == s {
 			return &Local{portOf(m.Groups[4]), urlPart(m.Groups[2]), urlPart(m.Groups[3]), m.Groups[5], m.At}
 		}
 	}

@@ -23,6 +23,7 @@ func TestServersOnLocalhost(t *testing.T) {
 		{MariaDB, "port = 3000\npool({host: 'localhost',\nuser: 'root',\npassword: '',\ndatabase: 'shop'})", local(0, "root", "", "shop")},
 		{MariaDB, "app.config['MYSQL_HOST'] = 'localhost'\napp.config['MYSQL_DB'] = 'shop'", local(0, "", "", "shop")},
 		{MariaDB, `connect(host="localhost", user=name, password=secret, database="shop")`, local(0, "", "", "shop")},
+		{MariaDB, `gorm.Open("mysql", "ann:a@b@/shop?parseTime=True")`, local(0, "ann", "a@b", "shop")},
 		{Redis, `r = redis.Redis()`, local(0, "", "", "")},
 
 		{PostgreSQL, `app.run(host="127.0.0.1", port=5000)`, nil},

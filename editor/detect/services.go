@@ -48,7 +48,10 @@ var kinds = []kind{
 		PostgreSQL, "postgres", "postgres sql postgis pgvector", sqlURLs + "POSTGRES_URL POSTGRES_URI PG_URL",
 		"DB_ DATABASE_ SQL_ POSTGRES_ PG_ PG",
 	},
-	{MongoDB, "", "mongo mongolab", "MONGODB_URI MONGO_URI MONGODB_URL MONGO_URL MONGOLAB_URI", "MONGO_ MONGODB_"},
+	{
+		MongoDB, "", "mongo mongolab", "MONGODB_URI MONGO_URI MONGODB_URL MONGO_URL MONGOLAB_URI MONGODBURL MONGOURL MONGOURI",
+		"MONGO_ MONGODB_",
+	},
 	{Memcached, "memcached", "", "CACHE_URL MEMCACHED_URL", "MEMCACHED_"},
 	{
 		Redis, "redis", "cache valkey rediscloud",
@@ -140,6 +143,21 @@ func (p *Project) settleNeeds(d *Description) {
 	p.findLocalServers(d)
 }
 
+// passedToDriver matches a variable that the code passes as the URL to the driver of MongoDB.
+var passedToDriver = regexp.MustCompile(`(?:mongoose\s*\.connect|MongoClient(?:\.connect)?)\(\s*` +
+	`(?:process\.env\.|os\.(?:getenv\(|environ\[|environ\.get\()["'])([A-Z_]+)\b`)
+
+// urlVariables returns the variables that may have the URL of a service, the usual one first.
+func (p *Project) urlVariables(s Service) []string {
+	names := strings.Fields(kinds[s.index()].urls)
+	if s == MongoDB {
+		for _, m := range p.Search(passedToDriver) {
+			names = append(names, m.Groups[1])
+		}
+	}
+	return names
+}
+
 // suffixes end the variables for the parts of a URL.
 var suffixes = map[string]string{
 	"HOST": "{host}", "HOSTNAME": "{host}", "SERVER": "{host}", "PORT": "{port}", "USER": "{user}", "USERNAME": "{user}",
@@ -151,7 +169,7 @@ var suffixes = map[string]string{
 // usual ones that its code names.
 func (d *Description) Bindings(p *Project, s Service) map[string]string {
 	k, variables := kinds[s.index()], map[string]string{}
-	urls := strings.Fields(k.urls)
+	urls := p.urlVariables(s)
 	url := "{url}"
 	if own, has := d.Variables[s][urls[0]]; has {
 		url = own

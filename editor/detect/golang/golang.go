@@ -61,24 +61,36 @@ func Describe(p *detect.Project) *detect.Description {
 		}
 		d.Start, d.Worker = detect.Line("%s", path.Join(detect.AppDir, main.file)), chosen.serves == never
 	}
-	proposeServices(w, d)
+	proposeServices(p, w, d)
 	d.Stages = stages(p, w, v, outputs, runsGo)
 	return d
 }
 
 // proposeServices adds the services of the direct dependencies. A program that also has SQLite needs no other database.
-func proposeServices(w workspace, d *detect.Description) {
+func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
+	for _, m := range p.Search(gormDialect, ".go") { // GORM 1 brings the drivers itself
+		if service, err := detect.ServiceNamed(m.Groups[1]); err == nil {
+			d.NeedOneDatabase(detect.Need{Service: service, Driver: strings.Trim(m.Groups[0], `"`), At: m.At}, false)
+		}
+	}
 	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool {
 		return r.direct && strings.Contains(r.path, "sqlite")
 	})
 	for _, r := range w.requires {
-		if service, known := drivers[r.path]; known && r.direct {
+		if service, known := drivers[r.path]; known && (r.direct || imports(p, r.path)) {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
 		}
 		if r.path == "github.com/lib/pq" { // unlike other drivers, it demands TLS by default
 			d.Variables = map[detect.Service]map[string]string{detect.PostgreSQL: {"PGSSLMODE": "disable"}}
 		}
 	}
+}
+
+var gormDialect = regexp.MustCompile(`"github\.com/jinzhu/gorm/dialects/(\w+)"`)
+
+// imports reports whether the code imports a module. go get marks a module as indirect until go mod tidy has run.
+func imports(p *detect.Project, module string) bool {
+	return len(p.Search(regexp.MustCompile(`"`+regexp.QuoteMeta(module)+`["/]`), ".go")) > 0
 }
 
 // output is a program with the file that it is built into.

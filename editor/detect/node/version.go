@@ -53,6 +53,7 @@ var oldPins = []struct {
 	{"@angular/core", 14, 16},
 	{"@angular/core", 16, 18},
 	{"bcrypt", 3, 12},
+	{"bcrypt", 5, 22},
 	{"sqlite3", 4, 12},
 	{"better-sqlite3", 7, 16},
 	{"better-sqlite3", 9, 20},
