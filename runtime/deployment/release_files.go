@@ -102,7 +102,7 @@ func changedFiles(old, next string) []string {
 // contentOf returns the digest of what a deployment gets from a template. Other files in its folder do not count.
 func contentOf(t *template.Template) string {
 	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
-	text, _ := manager.EncodeEvent(manager.Do{Op: create}) // a plan with files that cannot be encoded fails
+	text, _ := manager.EncodeEventAs(manager.Do{Op: create}, manager.DigestFormat) // a plan fails if they cannot be encoded
 	p, _ := preferences.Read(t.Dir)                        // applying the plan reports errors
 	text = fmt.Appendf(text, "%q %t %q", t.ID, t.App.Rollout, p.All())
 	for _, target := range t.Targets {

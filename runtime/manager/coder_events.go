@@ -10,7 +10,10 @@ import (
 )
 
 // eventFormat is the current format version of events. Older ones can be decoded.
-const eventFormat = 9
+const eventFormat = journalFormat
+
+// DigestFormat is the format of the events in digests of plans and releases. It stays, so that stored digests still match.
+const DigestFormat = 9
 
 // The kinds of events. These numbers are in stored journals: add new ones, never change one.
 const (

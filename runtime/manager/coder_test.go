@@ -148,7 +148,7 @@ func TestEveryEventComesBack(t *testing.T) {
 func TestGraphComesBack(t *testing.T) {
 	policies := map[string]model.Policy{"MySQL": {Job: true, Retries: 3, Delay: time.Second, KeepLost: true}, "Tomcat": {
 		Drain: model.NoDrain, Run: "r", Ready: model.Ready{Kind: model.ReadyHTTP, Arg: "/"}, Reload: "SIGHUP", Packages: "a b",
-		User: "u", Sync: "*.css",
+		User: "u", Sync: "*.css", Image: true, EarlyFor: "MySQL",
 	}}
 	for _, app := range []*model.Application{fsmtest.Lamp(), {Graph: fsmtest.Lamp().Graph.WithPolicies(policies)}} {
 		data, err := manager.EncodeEvent(manager.Do{Op: manager.SetGraph{Graph: app.Graph}})

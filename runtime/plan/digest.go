@@ -36,7 +36,7 @@ func encoded(op manager.Op) []byte {
 	if op == nil {
 		return nil
 	}
-	data, err := manager.EncodeEvent(manager.Do{Op: op})
+	data, err := manager.EncodeEventAs(manager.Do{Op: op}, manager.DigestFormat)
 	if err != nil {
 		return []byte(err.Error())
 	}
