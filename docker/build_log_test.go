@@ -28,7 +28,8 @@ func TestAFailedBuildLeadsToItsLine(t *testing.T) {
 	}{
 		"a step": {"#5 [build 2/2] RUN go build\n#5 0.3 no Go files\n#5 ERROR: exit code: 1\n", "| no Go files", 4},
 		"an early cause": {
-			"#5 [build 2/2] RUN go build\n#5 0.1 a.h:7: error: no int\n" + strings.Repeat("#5 0.2 report\n", 30) + "#5 ERROR: exit code: 1\n",
+			"#5 [build 2/2] RUN go build\n#5 0.1 a.h:7: error: no int\n" +
+				strings.Repeat("#5 0.2 report\n", 30) + "#5 ERROR: exit code: 1\n",
 			"| a.h:7: error: no int\n  | ...\n  | report", 4,
 		},
 		"after scratch": {"#7 [stage-1 2/2] COPY b /b\n#7 ERROR: not found\n", "COPY b /b failed", 9},

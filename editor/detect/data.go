@@ -18,6 +18,20 @@ var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database
 // besideFile matches a line whose path begins at the folder of its file, and not at that of the program.
 var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
 
+var baseVariable = regexp.MustCompile(`(?i)\bbase_?(dir|path)\b`)
+
+// baseLine returns the line at a place, with the definition of its base folder if that is a variable of the same file.
+func (p *Project) baseLine(at Place) string {
+	line := p.LineAt(at)
+	if name := baseVariable.FindString(line); name != "" && !strings.Contains(line, "__file__") {
+		line += regexp.MustCompile(`\b` + name + `\s*=.*__file__.*`).FindString(p.Code(at.File))
+	}
+	return line
+}
+
+// isAbove reports whether a file is right above the project, which is the root of the image.
+func isAbove(name string) bool { return path.Dir(name) == ".." }
+
 // baseOf returns the folder at which the path in a line of a file begins. Each dirname and parent goes up.
 func baseOf(file, line string) string {
 	ups := strings.Count(line, "dirname(") + strings.Count(line, ".parent")
@@ -31,14 +45,14 @@ func baseOf(file, line string) string {
 func (p *Project) findData(d *Description) {
 	add := func(at Place, name string) {
 		folder := name[len(strings.TrimSuffix(name, "/")):]
-		if name = strings.TrimPrefix(name, "/"); besideFile.MatchString(p.LineAt(at)) {
-			name = path.Join(baseOf(at.File, p.LineAt(at)), name)
+		if name = strings.TrimPrefix(name, "/"); besideFile.MatchString(p.baseLine(at)) {
+			name = path.Join(baseOf(at.File, p.baseLine(at)), name)
 		}
 		name = path.Clean(name) + folder
 		known := func(have string) bool {
 			return path.Base(have) == path.Base(name) || strings.HasSuffix(have, "/") && strings.HasPrefix(name, have)
 		}
-		if filepath.IsLocal(name) && !slices.ContainsFunc(d.Data, known) {
+		if (filepath.IsLocal(name) || isAbove(name) && folder == "") && !slices.ContainsFunc(d.Data, known) {
 			d.Data = append(d.Data, name)
 		}
 	}
@@ -166,7 +180,15 @@ func (d *Description) splitData() (files, folders []string) {
 // keepData returns the steps that create the folders of Data for their user, and replace each file by a link into DataDir.
 func (d *Description) keepData() Step {
 	files, folders := d.splitData()
-	var lines []string
+	var lines, links []string
+	for _, name := range files {
+		if isAbove(name) {
+			links = append(links, Line("ln -s %s /", path.Join(DataDir, path.Base(name))))
+		}
+	}
+	if files = slices.DeleteFunc(files, isAbove); links != nil {
+		lines = append(lines, "mkdir -p "+DataDir)
+	}
 	for _, dir := range folders {
 		lines = append(lines, Line("mkdir -p %s", path.Join(AppDir, dir)))
 	}
@@ -175,5 +197,6 @@ func (d *Description) keepData() Step {
 			Line("for f in"+strings.Repeat(" %s", len(files)), files...)+Line(`; do at=%s/"$f" to=%s/"$f"`, AppDir, DataDir),
 			`mkdir -p "${at%/*}" "${to%/*}"`, `{ [ ! -e "$at" ] || mv "$at" "$to"; }`, `ln -s "$to" "$at" || exit; done`)
 	}
-	return If(len(lines) > 0, Comment("Data stays in volumes."), Run(lines...))
+	return If(len(lines) > 0, Comment("Data stays in volumes."), Run(lines...),
+		If(links != nil, instruction("USER root"), Run(links...), instruction("USER %s", AppUser)))
 }

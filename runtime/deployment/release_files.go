@@ -103,7 +103,7 @@ func changedFiles(old, next string) []string {
 func contentOf(t *template.Template) string {
 	create := manager.Create{Template: t.App, Recipes: managerd.RecipesOf(t)}
 	text, _ := manager.EncodeEventAs(manager.Do{Op: create}, manager.DigestFormat) // a plan fails if they cannot be encoded
-	p, _ := preferences.Read(t.Dir)                        // applying the plan reports errors
+	p, _ := preferences.Read(t.Dir)                                                // applying the plan reports errors
 	text = fmt.Appendf(text, "%q %t %q", t.ID, t.App.Rollout, p.All())
 	for _, target := range t.Targets {
 		text = fmt.Appendf(text, " %q %q", target.Component, target.Text)

@@ -56,7 +56,7 @@ func (p *project) findDjango() bool {
 	if len(search(staticRoot)) > 0 && len(search(staticApp)) > 0 {
 		p.prepare = append(p.prepare, collectStatic(manage, search(demanded)))
 	}
-	if media := search(mediaRoot); len(media) > 0 {
+	if media := search(mediaRoot); len(media) > 0 && media[0].Groups[1] != "static" { // a volume would hide its changes
 		p.d.Data = append(p.d.Data, path.Join(dir, media[0].Groups[1])+"/")
 	}
 	if len(search(sqliteEngine)) > 0 {

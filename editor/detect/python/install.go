@@ -44,7 +44,7 @@ func (p *project) chooseInstaller(m manifest) {
 	p.installer.add = pipInstall
 	file := p.First("requirements.txt", "requirements/production.txt", "requirements/prod.txt", "requirements-prod.txt",
 		"requirements/base.txt", "requirements/common.txt")
-	if strings.HasPrefix(p.Manifest, "requirements") && (p.Chosen || file == "") {
+	if strings.HasPrefix(p.Manifest, "requirement") && (p.Chosen || file == "") {
 		file = p.Manifest
 	}
 	switch chosen := p.Chosen && p.Manifest == file; {

@@ -15,7 +15,7 @@ var programs = strings.Fields("python python3 gunicorn uvicorn hypercorn daphne 
 // Language is Python for projects with a manifest.
 var Language = detect.Language{
 	Name: "Python", Programs: programs, Describe: describe,
-	Manifests: []string{"requirements.txt", pyproject, pipfile, "requirements/*.txt", "requirements*.txt", "setup.py"},
+	Manifests: []string{"requirements.txt", pyproject, pipfile, "requirements/*.txt", "requirement*.txt", "setup.py"},
 }
 
 // Scripts is Python for projects that only have source files.
