@@ -181,8 +181,9 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 }
 
 // copyNewer copies the files of an archive into a container, unless it has a newer one. A file that has become a link or a
-// part of a volume goes there. The engine answers no other request about the files of a container during a copy, so the
-// choice is first written to a file.
+// part of a volume goes there. Other processes may have filled the target of a link, so an empty file does not replace
+// it, and an older one is put beside it. The engine answers no other request about the files of a container during
+// a copy, so the choice is first written to a file.
 func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.File) error {
 	archive, missing := tar.NewWriter(chosen), map[string]bool{}
 	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
@@ -191,14 +192,23 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.Fi
 			return true, nil
 		}
 		got, err := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
-		if err == nil && got.Stat.Mode&fs.ModeSymlink != 0 && head.Typeflag == tar.TypeReg {
+		linked := err == nil && got.Stat.Mode&fs.ModeSymlink != 0 && head.Typeflag == tar.TypeReg
+		if linked {
 			head.Name = got.Stat.LinkTarget
 			got, err = c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: head.Name})
 		}
 		if missing[head.Name] = absent(err); err != nil {
 			return true, ignoreAbsent(err)
 		}
-		return head.Typeflag == tar.TypeReg && got.Stat.Mode.IsRegular() && !got.Stat.Mtime.Truncate(time.Second).After(head.ModTime), nil
+		newer := got.Stat.Mtime.Truncate(time.Second).After(head.ModTime)
+		switch {
+		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || linked && head.Size == 0:
+			return false, nil
+		case linked && newer && got.Stat.Size > 0:
+			head.Name += ".old"
+			return true, nil
+		}
+		return linked || !newer, nil
 	})
 	if err = errors.Join(err, archive.Close()); err == nil {
 		_, err = chosen.Seek(0, io.SeekStart)
