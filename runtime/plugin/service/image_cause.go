@@ -110,7 +110,8 @@ func (want command) fixFor(f cause.Finding) string {
 	case problem == cause.RefusedPassword:
 		return "a database keeps the password of its first start with its data, so use that one, or change it in the database"
 	case problem == cause.MissingTable:
-		return "name the command that creates the tables in a Procfile, as release: COMMAND, and run roboconf init"
+		return "create the tables once in roboconf shell; a migration, which may run at each start, goes into a Procfile as " +
+			"release: COMMAND"
 	case problem == cause.NoLocalServer && want.image != nil && len(want.image.Localhost) == 0:
 		return "no database runs on its own machine; add one with roboconf init --needs, and read its address from the variables"
 	}
