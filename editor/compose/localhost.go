@@ -13,7 +13,11 @@ import (
 // addServer adds the image of a server with the account that the program expects, and returns its name. Only the machines
 // of the application reach it. The variables and folders are those of the images' pages on Docker Hub.
 func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
-	s := types.ServiceConfig{Name: c.freeName(string(provided))}
+	name := string(provided)
+	if provided.Facet() != "" { // the application may have its package too
+		name = "local-" + name
+	}
+	s := types.ServiceConfig{Name: c.freeName(name)}
 	s.Restart, s.Environment = types.RestartPolicyAlways, types.MappingWithEquals{}
 	set := func(name, value string) {
 		if value != "" {
