@@ -8,8 +8,10 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
-// ctl finds rabbitmqctl in the image and runs it as the server's own user would.
+// ctl finds rabbitmqctl in the image and runs it as the server's own user would. Unlike the server, it waits
+// busily by default (the script rabbitmq-env), which makes it four times slower on a loaded host.
 const ctl = `set -e
+export RABBITMQ_CTL_ERL_ARGS='+sbwt none +sbwtdcpu none +sbwtdio none'
 own=$(ls /usr/lib/rabbitmq/lib/rabbitmq_server-*/sbin/rabbitmqctl 2>/dev/null || command -v rabbitmqctl)
 if [ "$own" != "$(command -v rabbitmqctl)" ]; then
 	export HOME=/var/lib/rabbitmq RABBITMQ_CONF_ENV_FILE=/dev/null RABBITMQ_NODENAME=rabbit@localhost

@@ -14,6 +14,8 @@ export PATH=/usr/lib/rabbitmq/bin:$PATH HOME=$folder LC_ALL=C.UTF-8
 export RABBITMQ_NODENAME=rabbit@localhost RABBITMQ_CONF_ENV_FILE=$folder/rabbitmq-env.conf
 # Erlang's name server and the port for rabbitmqctl belong to this broker alone, and are not on the network.
 export ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT=$((port + 15000)) RABBITMQ_DIST_PORT=$((port + 20000))
+# Busy waiting makes rabbitmqctl four times slower on a loaded machine.
+export RABBITMQ_CTL_ERL_ARGS='+sbwt none +sbwtdcpu none +sbwtdio none'
 
 # evaluate runs the Erlang expressions on the standard input in the broker. Others could read a password in arguments.
 evaluate() { as_user rabbitmq env -C / rabbitmqctl eval >/dev/null; }
