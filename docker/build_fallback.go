@@ -23,7 +23,8 @@ type Fallback struct {
 	// Env has the variables of the image, as NAME=VALUE without blanks.
 	Env []string
 	// Files returns files for Script, which finds them in the folder $FILES. They do not become a part of the image.
-	Files func(dir string) (map[string][]byte, error)
+	// replace applies to its output, as Build.Replace does.
+	Files func(dir string) (files map[string][]byte, replace []string, err error)
 }
 
 // labelFallback is the last line of Fallback.Script.
@@ -63,7 +64,7 @@ fi
 // label of a machine's image, because the images that are built on it inherit labels.
 func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progress Progress) ([]string, error) {
 	const dir = scratch + "/files"
-	contents, err := f.Files(dir)
+	contents, replace, err := f.Files(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +75,7 @@ func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progres
 	if err := w.engine.put(ctx, w.id, files...); err != nil {
 		return nil, fmt.Errorf("copy the settings of mirrors into a container: %w", err)
 	}
-	log := newBuildLog(nil, progress)
+	log := newBuildLog(nil, progress, replace...)
 	err = log.during(func() error { return w.run(ctx, []string{"FILES=" + dir, "HOME=" + scratch}, f.Script, log) })
 	lines := log.failure().Output
 	if _, failed := errors.AsType[exitError](err); failed || err == nil && len(lines) == 0 {

@@ -3,12 +3,10 @@ package build
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -87,18 +85,16 @@ const fallbackPause = 5 * time.Second
 
 // prepareFallback returns the name of the image that replaces a base, and what it has.
 func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has string, err error) {
-	var mu sync.Mutex
-	f, mask := fallbackFor(b), strings.NewReplacer()
-	f.Files = func(dir string) (map[string][]byte, error) {
+	f := fallbackFor(b)
+	f.Files = func(dir string) (map[string][]byte, []string, error) {
 		s, err := mirrors.Read(ctx, j.project.Mirrors, j.Context)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		mu.Lock()
-		defer mu.Unlock()
-		mask = strings.NewReplacer(masks(s)...)
-		return s.Files(dir)
+		files, err := s.Files(dir)
+		return files, masks(s), err
 	}
+	var mu sync.Mutex
 	var last time.Time
 	progress := func(text string) {
 		mu.Lock()
@@ -109,12 +105,10 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 			return
 		}
 		last = time.Now()
-		j.progress("  " + mask.Replace(text))
+		j.progress("  " + text)
 	}
-	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil {
-		return "", "", errors.New(mask.Replace(err.Error()))
-	} else if j.Platform == "" {
-		return name, has, nil
+	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil || j.Platform == "" {
+		return name, has, err
 	}
 	id, err := j.engine.Find(ctx, name, j.Platform)
 	if err == nil && id == "" {

@@ -86,9 +86,10 @@ func (e *fakeEngine) Tag(_ context.Context, _ string, tags []string) error {
 
 func (e *fakeEngine) PrepareFallback(_ context.Context, f docker.Fallback, progress docker.Progress) (string, string, error) {
 	if e.fallbackFailure != "" {
-		_, err := f.Files("/files")
-		progress(e.fallbackFailure)
-		return "", "", errors.Join(err, errors.New(e.fallbackFailure))
+		_, replace, err := f.Files("/files")
+		output := strings.NewReplacer(replace...).Replace(e.fallbackFailure)
+		progress(output)
+		return "", "", errors.Join(err, errors.New(output))
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
