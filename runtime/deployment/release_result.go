@@ -31,10 +31,24 @@ func (r release) abortedIn(app api.App) bool {
 	return app.Rollout.Release == r.Number && app.Rollout.State == manager.RolloutAborted
 }
 
+// probation is how long a failure is put down to the last release.
+const probation = time.Minute
+
+// failedUpdate describes an importer that could not apply what a good release has started; "" for none. Updates may
+// still run when every instance is started. stuck means that a client has waited for them.
+func (r release) failedUpdate(app api.App, stuck bool) string {
+	for _, st := range app.Statuses {
+		if st.UpdateFailed() && (stuck || st.Failure.Time.Before(r.Decided.Add(probation))) {
+			return "the update of " + st.Path + " failed: " + st.Failure.Message
+		}
+	}
+	return ""
+}
+
 // relapse describes a service that keeps crashing right after the last rollout, or an image that the rollout has
 // deployed and that stays down; "" for none.
 func relapse(app api.App) string {
-	const crashes, probation = 3, time.Minute
+	const crashes = 3
 	for _, st := range app.Statuses {
 		f := st.Failure
 		if f == nil || f.Operation != lifecycle.Crashed || !f.Time.After(app.Rollout.Began) || f.Time.Sub(app.Rollout.Ended) >= probation {
@@ -58,6 +72,8 @@ func (r release) resultIn(app api.App, stuck bool) (result api.Result, reason st
 	case r.Number == 0 || r.Relapsed:
 	case r.Result == api.ReleaseGood:
 		if why := relapse(app); own && why != "" {
+			return api.ReleaseFailed, why
+		} else if why := r.failedUpdate(app, stuck); why != "" {
 			return api.ReleaseFailed, why
 		}
 	case r.abortedIn(app) && rollout.Back && rollout.Reason != onRequest: // by a gate
@@ -104,7 +120,9 @@ func (s *Running) review(stuck bool) (now release, err error) {
 	if err != nil || result == now.Result {
 		return now, err
 	}
-	list = list.withCurrent(func(r *release) { r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, reason })
+	list = list.withCurrent(func(r *release) {
+		r.Relapsed, r.Result, r.Reason, r.Decided = r.Result == api.ReleaseGood, result, reason, time.Now()
+	})
 	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason != now.Reason {
 		text := list.current().outcome()
 		s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: time.Now(), Op: now.By, Stream: "err", Text: text}})

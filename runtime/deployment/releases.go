@@ -45,6 +45,8 @@ type release struct {
 	AtOnce  bool `json:"atOnce,omitempty"`
 	OrBack  bool `json:"orBack,omitempty"`
 	Undoes  int  `json:"undoes,omitempty"` // the failed or aborted release from which it returned by itself
+	// Decided is when it got its result.
+	Decided time.Time `json:"decided,omitzero"`
 	// Relapsed means that it was good, then failed. Only another rollout makes it good again.
 	Relapsed bool `json:"relapsed,omitempty"`
 	// Older has the releases of the instances that were outdated already when it began, by path.

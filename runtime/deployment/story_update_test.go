@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -337,6 +338,41 @@ func TestStartedWaitsForUpdates(t *testing.T) {
 		release()
 		s.Must(s.Started(t.Context()))
 	})
+}
+
+// R33: an update that fails after the last start fails the release, unless that has run well for a while.
+func TestFailedUpdateFailsItsRelease(t *testing.T) {
+	for _, c := range []struct {
+		after   time.Duration
+		awaited bool
+		want    string
+	}{{time.Second, false, "1 failed"}, {2 * time.Minute, false, "1 good"}, {2 * time.Minute, true, "1 failed"}} {
+		test := func(t *testing.T) {
+			s := shop(t, fixture.Files{
+				fixture.Graph: `
+					VM { installer: target; children: Web, Balancer; }
+					Web { installer: script; exports: port = 1; }
+					Balancer { installer: script; imports: Web.port (optional); }`,
+				fixture.Instances: `
+					instance of VM { name: back; instance of Web { name: web; } }
+					instance of VM { name: front; instance of Balancer { name: balancer; } }`,
+				"graph/Balancer/scripts/update.sh": sh("exit 1"),
+			})
+			s.Expect("/front/balancer")
+			s.Open()
+			start, update := s.Infra.Hold(lifecycle.Start, "/back/web"), s.Infra.Hold(lifecycle.Update, "/front/balancer")
+			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(string) {}))
+			s.Reach(lifecycle.DeployedStarted, "/front/balancer")
+			start()
+			time.Sleep(c.after)
+			update()
+			wantIs(t, s.Started(t.Context()), api.ErrStuck)
+			_, err := s.WayBack(t.Context(), 1, c.awaited)
+			s.Must(err)
+			s.wantReleases(c.want)
+		}
+		t.Run(c.after.String()+" "+c.want, func(t *testing.T) { fixture.Run(t, test) })
+	}
 }
 
 // An environment has its own values, which are checked, and which the way back restores.
