@@ -222,7 +222,7 @@ func (f *Record) makePlan(
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
 	c.secrets = secretsOf(where, t, stored)
 	f.annotate(where, &c)
-	c.Notes = append(c.Notes, f.writtenNotes(ctx, where, c)...)
+	c.Notes = slices.Concat(c.Notes, f.writtenNotes(ctx, where, c), closedPortNotes(c))
 	return c, err
 }
 

@@ -78,10 +78,14 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []string {
 // writtenNotes names the files that the programs of replaced images have written outside of volumes.
 func (f *Record) writtenNotes(ctx context.Context, where platform.Provider, c Plan) (notes []string) {
 	replacer, is := where.(platform.Replacer)
+	var unknown []string // a cluster does not list such files
 	for _, path := range c.Diff.Machines {
 		st, _ := c.Before.Status(path)
 		requested := c.Before.Requested[path]
-		if !is || requested[model.DockerImageID] == "" {
+		if requested[model.DockerImageID] == "" {
+			continue
+		} else if !is {
+			unknown = append(unknown, path)
 			continue
 		}
 		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
@@ -93,7 +97,23 @@ func (f *Record) writtenNotes(ctx context.Context, where platform.Provider, c Pl
 			notes = append(notes, fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s", path, api.Few(files)))
 		}
 	}
+	if unknown != nil {
+		notes = append(notes, "! what programs wrote outside of volumes is lost with "+api.Few(unknown))
+	}
 	return notes
+}
+
+// closedPortNotes names the published ports that do not answer while their machines are replaced.
+func closedPortNotes(c Plan) (notes []string) {
+	held := heldClaims(c.Before)
+	for _, path := range c.Diff.Machines {
+		for _, claim := range held[path] {
+			if port := claim.Port.Port(); port != 0 {
+				notes = append(notes, fmt.Sprintf("! port %d does not answer until the next %s has started", port, path))
+			}
+		}
+	}
+	return slices.Compact(notes)
 }
 
 // leftVolumeNotes names the volumes that replaced machines leave, because their programs then start without those data.

@@ -84,7 +84,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	s.Fails(t, storeRecipe+":2: the key volumes mounts", "push", "--yes")
 	s.Edit(t, storeRecipe, ", ./front:/front", "")
 	s.Edit(t, storeDockerfile, "first", "second")
-	s.Run(t, "its image changed", "push", "--plan")
+	s.Run(t, "outside of volumes is lost with /store", "push", "--plan")
 	s.apply(t)
 	log := s.checkStarts(t, f.Hostname, "first", "second")
 	s.Run(t, "no drift", "drift")
