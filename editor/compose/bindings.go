@@ -149,6 +149,12 @@ func (c *conversion) bindServices(like *types.ServiceConfig) {
 		for _, name := range b.Variables {
 			like.Environment[name] = new(value(variables[name]))
 		}
+		if need.Schema != "" {
+			p.schema = &process{name: detect.SchemaProcess, loads: need.Schema, variables: types.MappingWithEquals{}}
+			for name, text := range need.Service.SchemaVariables() { // any order: each has its own name
+				p.schema.variables[name] = new(value(text))
+			}
+		}
 		c.app.Bindings = append(c.app.Bindings, b)
 	}
 }

@@ -49,7 +49,9 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 		set("RABBITMQ_DEFAULT_PASS", l.Password)
 		set("RABBITMQ_DEFAULT_VHOST", l.Database)
 	default:
-		s.Image, data = "mongo:8", "/data/db"
+		if s.Image, data = "mongo:8", "/data/db"; l.Legacy {
+			s.Image = "mongo:4.4"
+		}
 		if l.Password != "" {
 			set("MONGO_INITDB_ROOT_USERNAME", l.User)
 			set("MONGO_INITDB_ROOT_PASSWORD", l.Password)

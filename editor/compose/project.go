@@ -41,6 +41,8 @@ type program struct {
 	facets, secrets []string
 	// localhost has the items of image.KeyLocalhost for all processes.
 	localhost []string
+	// schema is the job that creates the tables; nil for none.
+	schema *process
 }
 
 func (p *program) isGenerated() bool { return p.Dockerfile == "" }
@@ -141,6 +143,9 @@ func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
 type process struct {
 	name, command string
 	at            Position
+	// loads is the SQL file of the job that creates the tables, and variables are those of its client.
+	loads     string
+	variables types.MappingWithEquals
 }
 
 // readProcesses returns the lines of the Procfile, and the processes that the description adds.
@@ -161,7 +166,7 @@ func (c *conversion) readProcesses() (list []process, err error) {
 		if at := (Position{c.lines.shown(file), e.Line}); e.Name == "" {
 			c.noteAt(at, "", Left, "", "this line is left out: it is not NAME: COMMAND")
 		} else {
-			put(process{e.Name, e.Command, at})
+			put(process{name: e.Name, command: e.Command, at: at})
 		}
 	}
 	if p.Release != "" {
@@ -189,6 +194,9 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 	if at := slices.IndexFunc(list, func(have process) bool { return have.name == detect.ReleaseProcess }); at >= 0 {
 		list = slices.Concat(list[at:at+1], list[:at], list[at+1:])
 	}
+	if p.schema != nil {
+		list = slices.Insert(list, 0, *p.schema)
+	}
 	release := ""
 	for _, next := range list {
 		s := like
@@ -203,6 +211,10 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 			s.DependsOn[release] = types.ServiceDependency{Condition: types.ServiceConditionCompletedSuccessfully, Required: true}
 		}
 		switch {
+		case next.loads != "":
+			s.Build = new(*s.Build)
+			s.Build.Target, s.Environment, s.EnvFiles, s.Volumes = detect.SchemaProcess, next.variables, nil, nil
+			s.Restart, release, p.commands[s.Name] = "", s.Name, "load "+next.loads+" if there are no tables"
 		case next.name == detect.WebProcess && p.isGenerated():
 			port := strconv.Itoa(int(p.Port))
 			s, p.web, s.Environment["PORT"] = c.publish(s, []string{port}), s.Name, &port

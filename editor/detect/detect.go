@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -49,11 +48,15 @@ type Description struct {
 	Host string
 	// Release is a line that runs to its end before the program starts, such as a migration. That of a Procfile replaces it.
 	Release string
+	// Setup is a command that creates the tables, and may delete their rows. It only runs for a new database of SQLite.
+	Setup string
 	// Env has variables for all processes that are no part of the image. The user's own values win. See Secret.
 	Env map[string]string
 
 	// Needs are the services that its drivers suggest.
 	Needs []Need
+	// LegacyMongoDB is set if its driver sends OP_QUERY, which servers refuse since 5.1.
+	LegacyMongoDB bool
 	// Variables has the variables that the framework reads for a service, besides or in place of the usual ones. Their
 	// values have the placeholders of Service.
 	Variables map[Service]map[string]string
@@ -130,7 +133,7 @@ func Services(languages []Language, p *Project) *Description {
 	d := &Description{}
 	if l, err := p.choose(languages); err == nil {
 		if whole := l.Describe(p); whole != nil {
-			d.Needs, d.Variables = whole.Needs, whole.Variables
+			d.Needs, d.Variables, d.LegacyMongoDB = whole.Needs, whole.Variables, whole.LegacyMongoDB
 		}
 	}
 	p.readAppJSON(d)
@@ -147,22 +150,6 @@ func (p *Project) applyProcfile(d *Description) {
 		d.Start, d.Worker = "", true
 	}
 }
-
-// settleRelease keeps the migration that a language found only if the user runs none, and only for a database of the
-// application, because .env may name one with real data.
-func (p *Project) settleRelease(d *Description, hasDriver bool) {
-	own := d.needsSQL() || len(d.Data) > 0 && !hasDriver
-	switch line := p.Processes[ReleaseProcess]; {
-	case line != "" || slices.ContainsFunc(p.Commands(), migration.MatchString):
-		d.Release = line
-	case d.Release != "" && !own:
-		p.Note(Place{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
-			"for one, write into a Procfile: release: %s", d.Release)
-		d.Release = ""
-	}
-}
-
-var migration = regexp.MustCompile(`migrate|upgrade|db:prepare`)
 
 // hasWorkers reports whether the Procfile has a process that keeps running, besides the web process.
 func (p *Project) hasWorkers() bool {

@@ -203,7 +203,7 @@ func Command(line string) []string {
 // Dockerfile returns the text of the Dockerfile.
 func (d *Description) Dockerfile() (string, error) {
 	lines := []string{"# " + strings.Join(d.Summary, ", ") + ". Written by roboconf, which keeps your edits."}
-	for _, s := range d.Stages {
+	for _, s := range append(d.schemaStages(), d.Stages...) {
 		if lines = append(lines, ""); s.Fallback != nil {
 			lines = append(lines, strings.TrimSpace("# fallback: "+strings.Join(s.Fallback, " ")))
 		}

@@ -16,20 +16,25 @@ type Local struct {
 	User     string `json:"user,omitempty"`
 	Password string `json:"password,omitempty"`
 	Database string `json:"database,omitempty"`
-	At       Place  `json:"-"`
+	// Legacy is set if its driver needs an old server. At is then empty unless the address is fixed too.
+	Legacy bool  `json:"legacy,omitempty"`
+	At     Place `json:"-"`
 }
 
-const loopback = `(?:localhost|127\.0\.0\.1)\b`
+const (
+	loopback = `(?:localhost|127\.0\.0\.1)\b`
+	schemes  = `(postgres|mysql|mongodb|redis|amqp)`
+)
 
 var (
 	// The groups of localURL are the server, the user, the password, the port and the database.
-	localURL = regexp.MustCompile(`(postgres|mysql|mongodb|redis|amqp)[\w+]*://(?:([^\s:@/]*)(?::([^\s/]*))?@)?` +
+	localURL = regexp.MustCompile(schemes + `[\w+]*://(?:([^\s:@/]*)(?::([^\s/]*))?@)?` +
 		loopback + `(?::(\d+))?(?:/([\w-]+))?`)
 	// localDSN has the same for Go's MySQL driver, whose default is localhost (its README, "DSN"). It has no server.
 	localDSN = regexp.MustCompile(`()"(\w+)(?::([^\s"]*))?@(?:(?:tcp)?\(` + loopback + `(?::(\d+))?\))?/([\w-]+)`)
 	// localHost matches a setting with the host. Those of the account are in the lines around it.
 	localHost    = regexp.MustCompile(`(?i)host(?:name)?["']?\]?\s*(?:=>|:=|[:=])\s*["']?` + loopback)
-	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME)|port)` +
+	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME|\bName)|port)` +
 		`(?:["']?\]?\s*(?:=>|:=|[:=])\s*(?:"([^"\n]*)"|'([^'\n]*)'|(\d+))|=([\w.-]+)(?:[ "']|$))`)
 	// localRedis matches a client of Redis with the default address.
 	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis)\(\s*(?:\)|(?:host\s*=\s*)?["']` + loopback + `)|` + loopback + `:6379`)
@@ -45,9 +50,20 @@ func (p *Project) findLocalServers(d *Description) {
 	for n, need := range d.Needs {
 		if before, known := p.Local[need.Service]; known {
 			d.Needs[n].Local = &before
-		} else if !slices.ContainsFunc(p.urlVariables(need.Service), p.mentions) {
-			d.Needs[n].Local = p.findLocal(need.Service)
+			continue
 		}
+		l := p.findLocal(need.Service)
+		// A constant for the fixed address often has the name of a variable.
+		if l != nil && slices.ContainsFunc(d.urlVariables(p, need.Service), func(name string) bool {
+			return p.reads(name) || p.mentions(name) && !strings.Contains(p.LineAt(l.At), name)
+		}) {
+			l = nil
+		}
+		if need.Service == MongoDB && d.LegacyMongoDB {
+			l = cmp.Or(l, &Local{})
+			l.Legacy = true
+		}
+		d.Needs[n].Local = l
 	}
 }
 
@@ -55,7 +71,7 @@ func (p *Project) findLocalServers(d *Description) {
 func (p *Project) findLocal(s Service) *Local {
 	for _, m := range slices.Concat(p.searchFixed(localURL), p.searchFixed(localDSN)) {
 		if named, _ := ServiceNamed(cmp.Or(m.Groups[1], "mysql")); named == s {
-			return &Local{portOf(m.Groups[4]), urlPart(m.Groups[2]), urlPart(m.Groups[3]), m.Groups[5], m.At}
+			return &Local{portOf(m.Groups[4]), urlPart(m.Groups[2]), urlPart(m.Groups[3]), m.Groups[5], false, m.At}
 		}
 	}
 	if s == Redis {
@@ -74,9 +90,11 @@ func (p *Project) findLocal(s Service) *Local {
 	return nil
 }
 
+var sourceSuffixes = []string{".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb"}
+
 // searchFixed returns the matches in the code that are no defaults of variables.
 func (p *Project) searchFixed(pattern *regexp.Regexp) []Match {
-	return slices.DeleteFunc(p.Search(pattern, ".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb"), func(m Match) bool {
+	return slices.DeleteFunc(p.Search(pattern, append([]string{".json"}, sourceSuffixes...)...), func(m Match) bool {
 		return hasDefault.MatchString(p.LineAt(m.At))
 	})
 }
@@ -84,9 +102,11 @@ func (p *Project) searchFixed(pattern *regexp.Regexp) []Match {
 // settingsAround returns the settings of a connection near a line. The nearest one of each kind counts.
 func (p *Project) settingsAround(at Place) Local {
 	l := Local{At: at}
+	ended := map[bool]bool{} // whether the block has ended above, and below
 	for _, distance := range []int{0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5} {
 		line := p.LineAt(Place{at.File, at.Line + distance})
-		if hasDefault.MatchString(line) {
+		ended[distance > 0] = ended[distance > 0] || strings.HasPrefix(strings.TrimSpace(line), "}")
+		if ended[distance > 0] || hasDefault.MatchString(line) {
 			continue
 		}
 		for _, m := range localSetting.FindAllStringSubmatch(line, -1) {

@@ -24,6 +24,9 @@ func TestServersOnLocalhost(t *testing.T) {
 		{MariaDB, "app.config['MYSQL_HOST'] = 'localhost'\napp.config['MYSQL_DB'] = 'shop'", local(0, "", "", "shop")},
 		{MariaDB, `connect(host="localhost", user=name, password=secret, database="shop")`, local(0, "", "", "shop")},
 		{MariaDB, `gorm.Open("mysql", "ann:a@b@/shop?parseTime=True")`, local(0, "ann", "a@b", "shop")},
+		{PostgreSQL, `app.config["SQLALCHEMY_DATABASE_URI"] = "postgresql://ann@localhost/shop"`, local(0, "ann", "", "shop")},
+		{MariaDB, "Host: \"localhost\",\nUsername: \"ann\",\nName: \"shop\",", local(0, "ann", "", "shop")},
+		{MariaDB, "user: 'ann',\npassword: null,\nhost: 'localhost'\n},\ntest: {\npassword: 'other'", local(0, "ann", "", "")},
 		{Redis, `r = redis.Redis()`, local(0, "", "", "")},
 
 		{PostgreSQL, `app.run(host="127.0.0.1", port=5000)`, nil},

@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sorting"
@@ -44,7 +43,9 @@ type Project struct {
 	texts map[string]string
 	code  []string        // the files that Search reads; nil until it is called
 	words map[string]bool // those in capitals, in these files; nil until they are needed
-	err   error
+	// settings are the variables that the code reads without naming them, see Reads.
+	settings []string
+	err      error
 }
 
 // Place is a line of a file of the project.
@@ -178,7 +179,8 @@ type Match struct {
 const mostSearched, largestSearched, bytesSearched = 600, 128 << 10, 1 << 20
 
 var (
-	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env\.\w+$`)
+	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env[._-]\w+$|` +
+		`^(\.?(example|sample))?\.env$|^(config|ormconfig|database|default)\.json$`)
 	// otherCode matches tests, examples and the code of others.
 	otherCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
 		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|lock\.`)
@@ -223,20 +225,6 @@ func (p *Project) codeFiles() []string {
 		}
 	}
 	return p.code
-}
-
-// mentions reports whether the code has a name in capitals as a whole word.
-func (p *Project) mentions(name string) bool {
-	if p.words == nil {
-		p.words = map[string]bool{}
-		for _, file := range p.codeFiles() {
-			text, _ := p.read(file) // the build may not need it
-			for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return r != '_' && !unicode.IsUpper(r) }) {
-				p.words[word] = true
-			}
-		}
-	}
-	return p.words[name]
 }
 
 // Note adds a finding about something that was assumed or left out.

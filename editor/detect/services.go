@@ -3,8 +3,6 @@ package detect
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -43,10 +41,10 @@ const sqlURLs = "DATABASE_URL DATABASE_URI DB_URL DB_URI SQLALCHEMY_DATABASE_URI
 
 // kinds are in the order in which their variables are set, so a later one wins.
 var kinds = []kind{
-	{MariaDB, "mysql", "mysql jawsdb cleardb", sqlURLs + "MYSQL_URL JAWSDB_URL CLEARDB_DATABASE_URL", "DB_ DATABASE_ SQL_ MYSQL_ MYSQL"},
+	{MariaDB, "mysql", "mysql jawsdb cleardb", sqlURLs + "MYSQL_URL JAWSDB_URL CLEARDB_DATABASE_URL", "DB_ DB DATABASE_ SQL_ MYSQL_ MYSQL"},
 	{
 		PostgreSQL, "postgres", "postgres sql postgis pgvector", sqlURLs + "POSTGRES_URL POSTGRES_URI PG_URL",
-		"DB_ DATABASE_ SQL_ POSTGRES_ PG_ PG",
+		"DB_ DB DATABASE_ SQL_ POSTGRES_ POSTGRESQL_ PG_ PG",
 	},
 	{
 		MongoDB, "", "mongo mongolab", "MONGODB_URI MONGO_URI MONGODB_URL MONGO_URL MONGOLAB_URI MONGODBURL MONGOURL MONGOURI",
@@ -112,6 +110,8 @@ type Need struct {
 	At      Place
 	// Local is set if the code looks for the service on its own machine.
 	Local *Local
+	// Schema is the SQL file that creates its tables; "" if the program does that, or has none.
+	Schema string
 }
 
 // Need proposes a service, unless it is proposed already.
@@ -141,71 +141,4 @@ func (p *Project) settleNeeds(d *Description) {
 	p.noteAlternatives(d)
 	slices.SortFunc(d.Needs, func(a, b Need) int { return a.Service.index() - b.Service.index() })
 	p.findLocalServers(d)
-}
-
-// passedToDriver matches a variable that the code passes as the URL to the driver of MongoDB.
-var passedToDriver = regexp.MustCompile(`(?:mongoose\s*\.connect|MongoClient(?:\.connect)?)\(\s*` +
-	`(?:process\.env\.|os\.(?:getenv\(|environ\[|environ\.get\()["'])([A-Z_]+)\b`)
-
-// urlVariables returns the variables that may have the URL of a service, the usual one first.
-func (p *Project) urlVariables(s Service) []string {
-	names := strings.Fields(kinds[s.index()].urls)
-	if s == MongoDB {
-		for _, m := range p.Search(passedToDriver) {
-			names = append(names, m.Groups[1])
-		}
-	}
-	return names
-}
-
-// suffixes end the variables for the parts of a URL.
-var suffixes = map[string]string{
-	"HOST": "{host}", "HOSTNAME": "{host}", "SERVER": "{host}", "PORT": "{port}", "USER": "{user}", "USERNAME": "{user}",
-	"PASSWORD": "{password}", "PASS": "{password}", "PWD": "{password}", "PASSWD": "{password}",
-	"DATABASE": "{database}", "NAME": "{database}", "DB": "{database}",
-}
-
-// Bindings returns the variables that give a service to the program: the usual URL, those of its framework, and the
-// usual ones that its code names.
-func (d *Description) Bindings(p *Project, s Service) map[string]string {
-	k, variables := kinds[s.index()], map[string]string{}
-	urls := p.urlVariables(s)
-	url := "{url}"
-	if own, has := d.Variables[s][urls[0]]; has {
-		url = own
-	}
-	for _, name := range urls {
-		if p.mentions(name) {
-			variables[name] = url
-		}
-	}
-	// Without a URL, the drivers of PostgreSQL read these themselves (its manual, "Environment Variables").
-	implicit := s == PostgreSQL && len(variables) == 0 &&
-		!slices.ContainsFunc(slices.Collect(maps.Values(d.Variables[s])), placeholder.MatchString)
-	for prefix := range strings.FieldsSeq(k.prefixes) {
-		for suffix, part := range suffixes { // any order: each has its own name
-			name := prefix + suffix
-			byDriver := implicit && slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
-			if byDriver || p.mentions(name) && (part != "{database}" || s.IsSQL()) {
-				variables[name] = part
-			}
-		}
-	}
-	variables[urls[0]] = url
-	maps.Copy(variables, d.Variables[s])
-	return variables
-}
-
-var placeholder = regexp.MustCompile(`\{(url|host|port|database|user|password)\}`)
-
-// Fill replaces the placeholders in the value of a binding. value gets their names.
-func Fill(text string, value func(part string) string) string {
-	return placeholder.ReplaceAllStringFunc(text, func(match string) string { return value(strings.Trim(match, "{}")) })
-}
-
-// Imported returns the value of a binding for a recipe, with the variables that it imports from the package of the service.
-func (s Service) Imported(text string) string {
-	return Fill(text, func(part string) string {
-		return "{{" + s.Facet() + "_0_" + strings.Replace(part, "host", "ip", 1) + "}}"
-	})
 }

@@ -24,26 +24,16 @@ func (d *Description) setEnv(name, value string) {
 // secretNames are the variables whose value only has to be secret, because a program signs its sessions with it.
 var secretNames = []string{
 	"SECRET_KEY", "DJANGO_SECRET_KEY", "FLASK_SECRET_KEY", "JWT_SECRET", "JWT_SECRET_KEY", "SESSION_SECRET", "COOKIE_SECRET",
-	"AUTH_SECRET", "NEXTAUTH_SECRET",
+	"AUTH_SECRET", "NEXTAUTH_SECRET", "JWT_ACCESS_SECRET", "JWT_REFRESH_SECRET", "REFRESH_TOKEN_SECRET",
 }
 
 // findSecrets adds the secrets that the code reads from its environment.
 func (p *Project) findSecrets(d *Description) {
 	for _, name := range secretNames {
-		if !p.mentions(name) {
-			continue
-		}
-		read := regexp.MustCompile(`(?:[(\[]\s*["']|env\.|\$\{)` + name + `\b`)
-		if slices.ContainsFunc(p.Search(read), func(m Match) bool { return !strings.HasPrefix(m.Groups[0], "[") || p.readsEnviron(m) }) {
+		if p.reads(name) {
 			d.setEnv(name, Secret)
 		}
 	}
-}
-
-// readsEnviron tells environ["NAME"] from config["NAME"].
-func (p *Project) readsEnviron(m Match) bool {
-	text := p.Text(m.At.File)
-	return strings.Contains(text, "environ"+m.Groups[0]) || strings.Contains(strings.ToLower(text), "env"+strings.ToLower(m.Groups[0]))
 }
 
 // loadsDotenv matches the ways to read .env that fail without that file.

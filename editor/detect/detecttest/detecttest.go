@@ -109,8 +109,11 @@ func describe(languages []detect.Language, archive *txtar.Archive, save func(str
 	}
 	for _, n := range d.Needs {
 		rest += fmt.Sprintf("%s: %s needs %s %v\n", n.At, n.Driver, n.Service, d.Variables[n.Service])
-		if n.Local != nil {
+		if n.Local != nil && n.Local.At.File != "" {
 			rest += fmt.Sprintf("%s: on localhost\n", n.Local.At)
+		}
+		if n.Local != nil && n.Local.Legacy {
+			rest += "an old server\n"
 		}
 	}
 	for _, f := range p.Findings {

@@ -4,6 +4,7 @@ package golang
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -73,6 +74,11 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: strings.Trim(m.Groups[0], `"`), At: m.At}, false)
 		}
 	}
+	for _, name := range slices.Sorted(maps.Keys(drivers)) {
+		if len(w.modules) == 0 && imports(p, name) { // go mod tidy will add it
+			w.requires = append(w.requires, requirement{path: name, at: detect.Place{File: p.Manifest}})
+		}
+	}
 	embedded := slices.ContainsFunc(w.requires, func(r requirement) bool {
 		return r.direct && strings.Contains(r.path, "sqlite")
 	})
@@ -91,6 +97,23 @@ var gormDialect = regexp.MustCompile(`"github\.com/jinzhu/gorm/dialects/(\w+)"`)
 // imports reports whether the code imports a module. go get marks a module as indirect until go mod tidy has run.
 func imports(p *detect.Project, module string) bool {
 	return len(p.Search(regexp.MustCompile(`"`+regexp.QuoteMeta(module)+`["/]`), ".go")) > 0
+}
+
+var hostedImport = regexp.MustCompile(`(?m)^(?:import)?\s(?:[\w.]+ )?"(\w+\.\w+/[\w.-]+/[\w.-]+)(?:/([\w./-]+))?"$`)
+
+// guessModule returns the path under which a project without go.mod imports its own packages. Under another one, the
+// build would download them, and ignore their files.
+func guessModule(p *detect.Project) string {
+	var own, foreign []string
+	for _, m := range p.Search(hostedImport, ".go") {
+		if m.Groups[2] != "" && p.HasDir(m.Groups[2]) && path.Dir(m.At.File) != m.Groups[2] {
+			own = append(own, m.Groups[1])
+		} else {
+			foreign = append(foreign, m.Groups[1])
+		}
+	}
+	own = slices.DeleteFunc(own, func(name string) bool { return slices.Contains(foreign, name) })
+	return append(own, "app")[0]
 }
 
 // output is a program with the file that it is built into.
@@ -164,7 +187,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 	var compile []string
 	var copies []detect.Step
 	if len(w.modules) == 0 {
-		compile = []string{"go mod init app", "go mod tidy"}
+		compile = []string{detect.Line("go mod init %s", guessModule(p)), "go mod tidy"}
 	}
 	for _, o := range outputs {
 		compile = append(compile, detect.Line("go build"+flags+" -o %s %s", o.file, strings.TrimSuffix("./"+o.dir, "/.")))

@@ -64,7 +64,7 @@ type goPackage struct {
 func findPrograms(p *detect.Project, w workspace) (programs []program) {
 	s := source{p, w.modules, map[string][]string{}, map[string]goPackage{}}
 	if len(s.modules) == 0 {
-		s.modules = map[string]string{".": "app"}
+		s.modules = map[string]string{".": guessModule(p)}
 	}
 	for _, name := range p.Files {
 		if strings.HasSuffix(name, ".go") && !skipped.MatchString(name) {

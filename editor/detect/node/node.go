@@ -98,13 +98,16 @@ func (p *project) describeProgram() *detect.Description {
 	} else {
 		d.Release = p.releaseLine(p.commands(p.root, strings.Join(lines, ";")))
 	}
+	if setup := p.setupLine(); setup != "" && d.Release == "" && len(d.Needs) == 0 {
+		d.Setup, lines = setup, append(lines, setup)
+	}
 	var commands []command
 	for _, line := range lines {
 		commands = append(commands, p.commands(p.root, relative(line))...)
 	}
 	p.checkCommands(lines, commands)
 	build := p.buildLines(commands)
-	d.Stages = p.programStages(lines, commands, build)
+	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"] != "")
 	d.Installs = len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm || p.planInstallation().hooked ||
 		len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0 ||
 		p.hasDevDependencies() && p.needsDevDependencies(commands, false)

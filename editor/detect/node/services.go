@@ -2,8 +2,10 @@ package node
 
 import (
 	"cmp"
+	"maps"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/detect"
@@ -15,7 +17,7 @@ var drivers = []struct {
 }{
 	{detect.PostgreSQL, []string{"pg", "postgres", "pg-promise", "pg-boss", "slonik", "@mikro-orm/postgresql"}},
 	{detect.MariaDB, []string{"mysql2", "mysql", "mariadb", "@mikro-orm/mysql"}},
-	{detect.MongoDB, []string{"mongoose", "mongodb", "connect-mongo", "monk"}},
+	{detect.MongoDB, []string{"mongoose", "mongodb", "connect-mongo", "monk", "mongojs"}},
 	{detect.Redis, []string{"redis", "ioredis", "@redis/client", "bullmq", "bull", "bee-queue", "connect-redis"}},
 	{detect.Memcached, []string{"memjs", "memcached"}},
 	{detect.RabbitMQ, []string{"amqplib", "amqp-connection-manager", "rabbitmq-client"}},
@@ -60,6 +62,8 @@ func (p *project) addServices(d *detect.Description) {
 			}
 		}
 	}
+	d.LegacyMongoDB = p.hasLegacyMongoDB()
+	p.chooseSettings(d)
 	m, schema := p.prismaSchema()
 	if m == nil {
 		return
@@ -82,6 +86,48 @@ func (p *project) addServices(d *detect.Description) {
 	}
 }
 
+// lockedLegacy matches a driver of MongoDB before 3.2 in the lock file of npm or Yarn.
+var lockedLegacy = regexp.MustCompile(`/[^@/]+/mongodb/-/mongodb-([12]|3\.[01])\.`)
+
+// hasLegacyMongoDB reports whether the driver is older than 3.2, which came with Mongoose 5.5.
+func (p *project) hasLegacyMongoDB() bool {
+	upTo := func(name string, last uint64) bool {
+		major, known := majorOf(p.app.all()[name])
+		return known && major <= last
+	}
+	return upTo("mongoose", 4) || upTo("mongodb", 2) || lockedLegacy.MatchString(p.Text(p.manager.lock))
+}
+
+var (
+	developmentSettings = regexp.MustCompile(`(?m)^\s*["']?development["']?\s*:\s*\{`)
+	// productionVariable matches settings for production that come from variables.
+	productionVariable = regexp.MustCompile(`(?s)\bproduction["']?\s*:.*(use_env_variable|env\b)`)
+)
+
+// chooseSettings keeps NODE_ENV at development if Sequelize or Knex select their database by it, and the settings for
+// production are missing or still those of the template.
+func (p *project) chooseSettings(d *detect.Description) {
+	for _, m := range p.Search(developmentSettings, "config.json", "config.js", "database.json", "database.js", "knexfile.js") {
+		if p.app.uses("sequelize", "knex") != "" && !productionVariable.MatchString(p.Code(m.At.File)) {
+			d.Env = map[string]string{"NODE_ENV": "development"}
+			p.Note(m.At, "NODE_ENV is development, because no settings for production read a variable; .env may set another value")
+			return
+		}
+	}
+}
+
+var setupScript = regexp.MustCompile(`(?i)^((init|setup|create)\W?(\w+\W)?(db|database)|(db|database)\W?(init|setup|create))$`)
+
+// setupLine returns the command that creates the tables; "" for none.
+func (p *project) setupLine() string {
+	for _, script := range slices.Sorted(maps.Keys(p.root.Scripts)) {
+		if setupScript.MatchString(script) {
+			return p.runLine(script)
+		}
+	}
+	return ""
+}
+
 var (
 	migrationScripts = []string{
 		"migrate:deploy", "db:migrate:deploy", "db:migrate", "migrate", "migration:run", "migrate:latest",
@@ -89,7 +135,8 @@ var (
 	// unsafeMigration matches commands that ask questions, write migrations or drop data.
 	unsafeMigration = regexp.MustCompile(
 		`\b(dev|reset|push|fresh|refresh|drop|undo|rollback|down|generate|seed|make)\b`)
-	migration = regexp.MustCompile(`\bmigrat(e|ion)|\bdb push`)
+	syncsModels = regexp.MustCompile(`\.sync\(|[uU]mzug`)
+	migration   = regexp.MustCompile(`\bmigrat(e|ion)|\bdb push`)
 )
 
 // releaseLine returns the line that migrates the database; "" if there is none, or the start does it.
@@ -116,6 +163,9 @@ func (p *project) releaseLine(start []command) string {
 		line = "knex migrate:latest"
 	case m.uses("sequelize-cli") != "" && (has || p.Has(m.path(".sequelizerc"))):
 		line = "sequelize db:migrate"
+	case m.uses("sequelize") != "" && (has || p.Has(m.path(".sequelizerc"))) && len(p.Search(syncsModels)) == 0:
+		p.Warn(p.at(m, "sequelize"), "no migration runs, because sequelize-cli is no dependency; add it")
+		return ""
 	case m.uses("node-pg-migrate") != "" && has:
 		line = "node-pg-migrate up"
 	case m.uses("drizzle-kit") != "" && drizzle != "" &&

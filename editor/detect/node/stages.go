@@ -81,8 +81,9 @@ func (p *project) hasDevDependencies() bool {
 	return slices.ContainsFunc(p.packages(), func(m *manifest) bool { return len(m.DevDependencies) > 0 })
 }
 
-// programStages returns the stages of a program that some lines run, with their commands, and that others build.
-func (p *project) programStages(lines []string, commands []command, build []string) []detect.Stage {
+// programStages returns the stages of a program that some lines run, with their commands, and that others build. A
+// program in development gets its devDependencies.
+func (p *project) programStages(lines []string, commands []command, build []string, development bool) []detect.Stage {
 	i := p.planInstallation()
 	builds := len(build)+len(i.later) > 0
 	settings := []string{"NODE_ENV", "production", "HOST", "0.0.0.0"}
@@ -110,7 +111,7 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 	prisma, _ := p.prismaSchema() // its client is generated into node_modules
 	s := production
 	if !p.hasDevDependencies() || p.manager.berry() || i.hooked || prisma != nil || builds && i.sourceFirst ||
-		p.needsDevDependencies(commands, builds) {
+		development || p.needsDevDependencies(commands, builds) {
 		s = everything
 	}
 	if builds && s == production {

@@ -26,9 +26,17 @@ var (
 	taskRunners = []string{"turbo", "nx", "lerna", "pnpm", "yarn", "npm"}
 	// interpreters run a file of the project.
 	interpreters = []string{"node", "nodemon", "ts-node", "tsx", "babel-node"}
-	// watcher matches a script that only restarts a file when it changes, and then outlives its crash.
-	watcher = regexp.MustCompile(`^nodemon( [\w./-]*[\w]/www| [\w.][\w./-]*\.[cm]?js)$`)
+	// watcher matches a script that only restarts a file when it changes, and then outlives its crash. Its group is that
+	// file; "" for the main one.
+	watcher = regexp.MustCompile(`^(?:npx |[./]*node_modules/\.bin/)?nodemon` + watchOptions +
+		`( (?:\./)?\w[\w/-]*| [\w.][\w./-]*\.[cm]?js| \.)?` + watchOptions + `$`)
 )
+
+// watchOptions matches the options of nodemon that only say what it watches (nodemon --help options).
+const watchOptions = `(?: (?:-[wei]|--watch|--ext|--ignore|--delay) [^\s&|;]+| -L)*`
+
+// otherStarts are the usual names of a script that starts a program which has no "start".
+var otherStarts = strings.Fields("start:prod prod server serve dev start:dev devStart devstart")
 
 // servers are packages that listen for their users.
 var servers = strings.Fields(`express fastify koa hono @hapi/hapi hapi restify polka h3 micro connect sails egg
@@ -134,13 +142,17 @@ func (p *project) startLine() string {
 		return inFolder(p.app, p.direct(p.app, f.script))
 	case (script == "" || forDevelopers) && f.start != "":
 		return inFolder(p.app, p.programLine(f.start))
-	case watcher.MatchString(script):
-		return inFolder(p.entry, p.programLine("node"+group(watcher, script)))
+	case p.unwatched(script) != "":
+		return p.unwatched(script)
 	case script != "":
 		return inFolder(p.entry, p.direct(p.entry, "start"))
 	}
-	main := p.mainFile(p.app)
-	if main == "" {
+	main, other := p.mainFile(p.app), firstKey(p.entry.Scripts, otherStarts)
+	if line := p.unwatched(p.entry.Scripts[other]); line != "" {
+		return line
+	} else if main == "" && other != "" {
+		return inFolder(p.entry, p.direct(p.entry, other))
+	} else if main == "" {
 		return ""
 	}
 	program := "node"
@@ -154,6 +166,17 @@ func (p *project) startLine() string {
 	return inFolder(p.app, p.programLine(detect.Line("%s %s", program, name)))
 }
 
+// unwatched returns the line that runs the file which a script gives to nodemon; "" for another script.
+func (p *project) unwatched(script string) string {
+	file := cmp.Or(strings.TrimSpace(group(watcher, script)), strings.TrimPrefix(p.mainFile(p.entry), p.entry.dir+"/"))
+	settings := p.Code(p.entry.path("nodemon.json")) + p.Text(p.entry.file)
+	if !watcher.MatchString(script) || file == "" || file[0] == '-' || path.Ext(file) == ".ts" || p.Has(p.entry.path(file+".ts")) ||
+		strings.Contains(settings, `"exec`) {
+		return ""
+	}
+	return inFolder(p.entry, p.programLine(detect.Line("node %s", file)))
+}
+
 // mainFile returns the file that starts a package without a script; "" for none.
 func (p *project) mainFile(m *manifest) string {
 	if main := m.path(m.Main); m.Main != "" {
@@ -163,6 +186,9 @@ func (p *project) mainFile(m *manifest) string {
 		if (m.Scripts["build"] != "" || p.Has(m.path("tsconfig.json"))) && compiled.MatchString(main) {
 			return main
 		}
+	}
+	if p.Has(m.path("bin/www")) { // express-generator writes an app.js that does not listen
+		return m.path("bin/www")
 	}
 	for _, suffix := range []string{".js", ".mjs", ".cjs", ".ts"} {
 		for _, stem := range strings.Fields("server index app main src/server src/index src/app src/main") {

@@ -59,6 +59,9 @@ var oldPins = []struct {
 	{"better-sqlite3", 9, 20},
 	{"better-sqlite3", 11, 22},
 	{"canvas", 2, 20},
+	{"pg", 7, 12}, // it never connects on Node 14 (node-postgres, issue 2180)
+	{"pg-promise", 9, 12},
+	{"nedb", 1, 22},
 }
 
 // version is the version of Node that a project gets.
@@ -127,7 +130,10 @@ var engineStrict = regexp.MustCompile(`(?m)^(engine-strict\s*=|engineStrict:)\s*
 // oldPin returns the dependency that needs the oldest Node, that version, and its place. Without one, it returns
 // the usual version.
 func (p *project) oldPin() (pin string, node uint64, at detect.Place) {
-	node = preferred[0]
+	// npm 7 of 2020 rewrites that format. Libraries of that time call functions that Node 22 and 23 have removed.
+	if node = preferred[0]; strings.Contains(p.Text("package-lock.json"), `"lockfileVersion": 1,`) {
+		pin, node, at = "the lock file", 20, p.Find("package-lock.json", "lockfileVersion")
+	}
 	for _, old := range oldPins {
 		for _, m := range []*manifest{p.app, p.root} {
 			if major, known := majorOf(m.all()[old.name]); known && major <= old.upTo && old.node < node {

@@ -35,7 +35,7 @@ func (p *project) findDjango() bool {
 		})
 	}
 	p.d.Summary = append(p.d.Summary, "Django")
-	p.d.Release = detect.Line("python %s migrate --noinput", manage)
+	p.d.Release = p.migrateDjango(manage, search(djangoModel))
 	servesStatic := p.uses("whitenoise", "django-heroku")
 	switch wsgi := search(wsgiSetting); {
 	case !servesStatic && len(search(debugOn)) > 0 && !p.uses("gunicorn"):

@@ -13,7 +13,10 @@ import (
 // others are not guessed, because a library of that name may be a stranger's.
 var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors flask-login flask-migrate flask-sqlalchemy
 	flask-wtf jinja2 numpy pandas pydantic pymongo pymysql redis requests sqlalchemy starlette streamlit tornado uvicorn
-	werkzeug wtforms dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml`)
+	werkzeug wtforms dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml bcrypt celery flask-admin flask-bcrypt
+	flask-bootstrap flask-jwt-extended flask-mail flask-marshmallow flask-mysqldb flask-pymongo flask-restful flask-session
+	flask-socketio httpx itsdangerous markdown marshmallow passlib pydantic-settings pytz sqlmodel jwt=pyjwt pil=pillow
+	decouple=python-decouple mysql=mysql-connector-python rest-framework=djangorestframework`)
 
 // standard are the usual modules of the standard library (sys.stdlib_module_names).
 var standard = strings.Fields(`__future__ abc argparse array ast asyncio atexit base64 binascii bisect bz2 calendar cmath cmd

@@ -13,6 +13,8 @@ var native = []struct{ library, build, run string }{
 	{"psycopg2", "libpq-dev", "libpq5"},
 	{"psycopg-c", "libpq-dev", "libpq5"},
 	{"mysqlclient", "default-libmysqlclient-dev pkg-config", "libmariadb3"},
+	{"flask-mysqldb", "default-libmysqlclient-dev pkg-config", "libmariadb3"},
+	{"django-heroku", "libpq-dev", "libpq5"},
 	{"mariadb", "libmariadb-dev", "libmariadb3"},
 	{"pycairo", "libcairo2-dev pkg-config", "libcairo2"},
 	{"python-ldap", "libldap-dev libsasl2-dev", "ldap-utils"},
@@ -104,6 +106,9 @@ var drivers = []struct {
 	{"pymysql", detect.MariaDB, "mysql+pymysql"},
 	{"aiomysql", detect.MariaDB, "mysql+aiomysql"},
 	{"mysql-connector-python", detect.MariaDB, "mysql+mysqlconnector"},
+	{"mysql-connector", detect.MariaDB, "mysql+mysqlconnector"},
+	{"flask-mysql", detect.MariaDB, "mysql+pymysql"},
+	{"flask-mysqldb", detect.MariaDB, ""},
 	{"redis", detect.Redis, ""},
 	{"django-redis", detect.Redis, ""},
 	{"channels-redis", detect.Redis, ""},
@@ -116,6 +121,8 @@ var drivers = []struct {
 	{"flask-pymongo", detect.MongoDB, ""},
 	{"motor", detect.MongoDB, ""},
 	{"mongoengine", detect.MongoDB, ""},
+	{"flask-mongoengine", detect.MongoDB, ""},
+	{"beanie", detect.MongoDB, ""},
 }
 
 func (p *project) proposeServices() {
@@ -137,6 +144,9 @@ func (p *project) proposeServices() {
 			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": "{url}"}
 		}
 	}
+	if l := p.library("pymongo"); l != nil {
+		p.d.LegacyMongoDB = before(l.pin, "3.7")
+	}
 	if l := p.direct("celery"); l != nil && (p.uses("redis") || strings.Contains(l.extras, "redis")) {
 		p.d.Need(detect.Redis, l.name, l.at)
 	} else if l != nil {
@@ -155,3 +165,19 @@ var (
 	instancePath     = regexp.MustCompile(`\.instance_path\b`)
 	relativeDatabase = regexp.MustCompile(`sqlite:///([\w-][\w.-]*)["']`)
 )
+
+var (
+	settingsClass = regexp.MustCompile(`(?m)^class \w+\([\w.]*BaseSettings\):.*\n((?:[ \t].*\n|\n)*)`)
+	settingsField = regexp.MustCompile(`(?m)^[ \t]+(\w+) *: *\w`)
+	envPrefix     = regexp.MustCompile(`env_prefix\s*=\s*["'](\w+)`)
+)
+
+// readSettings records the variables that pydantic reads: the fields of a class, in any case, after its env_prefix.
+func (p *project) readSettings() {
+	for _, class := range p.Search(settingsClass, ".py") {
+		prefix := append(envPrefix.FindStringSubmatch(class.Groups[1]), "", "")[1]
+		for _, field := range settingsField.FindAllStringSubmatch(class.Groups[1], -1) {
+			p.Reads(strings.ToUpper(prefix + field[1]))
+		}
+	}
+}

@@ -136,15 +136,7 @@ func (p *project) findApplication() bool {
 	} else {
 		p.d.Start = gunicorn(module+":"+object, dir)
 	}
-	switch {
-	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
-		if object != "app" && object != "create_app()" { // Flask finds these itself, and before 1.0 takes no name after a file
-			file += ":" + object
-		}
-		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", file)
-	case p.uses("alembic") && p.Has("alembic.ini"):
-		p.d.Release = "alembic upgrade head"
-	}
+	p.findTables(file, object, created[0].At.File)
 	return true
 }
 

@@ -38,6 +38,8 @@ type project struct {
 	added []string
 	// prepare runs when the source is there.
 	prepare []string
+	// createsTables is set if the release calls tablesScript.
+	createsTables bool
 }
 
 func describe(files *detect.Project) *detect.Description {
@@ -52,8 +54,11 @@ func describe(files *detect.Project) *detect.Description {
 	p.findProgram(m)
 	p.addMissing()
 	p.proposeServices()
+	p.readSettings()
 	p.d.Installs = len(p.libraries)+len(p.added) > 0 || p.installer.own != "" || p.installer.needsSource
 	p.d.Stages = p.stages()
+	last := &p.d.Stages[len(p.d.Stages)-1]
+	last.Steps = append(last.Steps, p.writeTablesScript())
 	return p.d
 }
 

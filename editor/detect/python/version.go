@@ -176,9 +176,13 @@ func (p *project) versionOfPins() (minor int, old *library) {
 		releases := strings.Fields(firstReleases[l.name])
 		if l.name == "pydantic" && !before(l.pin, "2") {
 			releases = strings.Fields("2 2 2 2 2.4 2.8") // it pins pydantic-core
+		} else if l.name == "fastapi" && strings.Contains(l.extras, "all") {
+			releases = strings.Fields("0 0 0.75.2") // before, it demands PyYAML 5
 		}
 		at := slices.IndexFunc(releases, func(release string) bool { return before(l.pin, release) })
-		if at >= 0 && first+at-1 < minor && !strings.Contains(p.LineAt(l.at), "python_version") {
+		if l.name == "django" && before(l.pin, "1.11.17") { // the first release for Python 3.7 (its release notes)
+			return oldest, &p.libraries[n]
+		} else if at >= 0 && first+at-1 < minor && !strings.Contains(p.LineAt(l.at), "python_version") {
 			minor, old = first+at-1, &p.libraries[n]
 		}
 	}

@@ -1,0 +1,89 @@
+package python
+
+import (
+	"cmp"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/editor/detect"
+)
+
+var (
+	setupFile = regexp.MustCompile(`^((init|setup|create|build)_?(db|database|tables)|(db|database)_?(init|setup|create))\.py$`)
+	// setupCommand matches a command of Flask with such a name, in its decorator or as the name of its function.
+	setupCommand = regexp.MustCompile(`\.command\((?:["']((?:init|create)[-_]?db)["']|\)\s*(?:@.*\s*)*def ((?:init|create)_?db)\()`)
+	alchemyModel = regexp.MustCompile(`\bdb\.Model\b`)
+)
+
+// findTables sets what creates the tables of an application, which is an object of a file. creator is the file that makes it.
+func (p *project) findTables(file, object, creator string) {
+	app := file
+	if object != "app" && object != "create_app()" { // Flask finds these itself, and before 1.0 takes no name after a file
+		app += ":" + object
+	}
+	switch code := p.Text(file) + p.Text(creator); {
+	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
+		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", app)
+	case p.uses("alembic") && p.Has("alembic.ini"):
+		p.d.Release = "alembic upgrade head"
+	case strings.Contains(code, "create_all(") && !strings.Contains(code, ".command(") && (len(p.Commands()) == 0 ||
+		strings.Contains(mainGuard.Split(code, 2)[0], "create_all(")), unguardedRun.MatchString(code):
+	case p.uses("flask-sqlalchemy") && len(p.Search(alchemyModel, ".py")) > 0:
+		p.d.Release, p.createsTables = detect.Line("python %s %s", tablesScript, app), true
+	default:
+		scripts := p.Glob("*.py")
+		if found := p.Search(setupCommand, ".py"); len(found) > 0 {
+			// Click writes the name of a function with dashes (its changelog, version 7.0).
+			name := cmp.Or(found[0].Groups[1], strings.ReplaceAll(found[0].Groups[2], "_", "-"))
+			p.d.Setup = detect.Line("FLASK_APP=%s flask %s", app, name)
+		} else if at := slices.IndexFunc(scripts, setupFile.MatchString); at >= 0 {
+			p.d.Setup = detect.Line("python %s", scripts[at])
+		}
+	}
+}
+
+const tablesScript = "/home/" + detect.AppUser + "/create_tables.py"
+
+// writeTablesScript returns the step that writes that script. Before Flask-SQLAlchemy 3, the extension is a state that
+// has the object as db.
+func (p *project) writeTablesScript() detect.Step {
+	return detect.If(p.createsTables && p.Processes[detect.ReleaseProcess] == "",
+		detect.Comment("The project has no migrations. This creates missing tables, and changes no others."),
+		detect.WriteFile(tablesScript,
+			"import sys, flask.cli",
+			"app = flask.cli.ScriptInfo(sys.argv[1]).load_app()",
+			"app.app_context().push()",
+			`db = app.extensions.get("sqlalchemy")`,
+			`db and getattr(db, "db", db).create_all()`))
+}
+
+var djangoModel = regexp.MustCompile(`(?m)^class \w+\(.*(models\.Model|AbstractUser|AbstractBaseUser)\b`)
+
+// migrateDjango returns the line that migrates a project of Django. It first writes the migrations of the installed
+// applications that have none, because many projects do not commit them. It writes no later ones, which could drop data.
+func (p *project) migrateDjango(manage string, models []detect.Match) string {
+	var apps []string
+	first := ""
+	for _, m := range models {
+		dir := path.Dir(m.At.File)
+		name := path.Base(dir)
+		if path.Base(m.At.File) != "models.py" || slices.Contains(apps, name) || len(p.Glob(dir+"/migrations/[0-9]*.py")) > 0 ||
+			!identifier.MatchString(name) || strings.Contains(p.Code(dir+"/apps.py"), "label") {
+			continue
+		}
+		installed := regexp.MustCompile(`_APPS\s*\+?=\s*[\[(][^\]]*\n[^#\n\]]*["'.]` + name + `(\.apps\.\w+)?["']`)
+		if len(p.Search(installed, ".py")) > 0 && !strings.Contains(p.Code(m.At.File), "abstract = True") {
+			apps, first = append(apps, name), cmp.Or(first, dir+"/migrations/0001_initial.py")
+			p.Note(m.At, "%s has no migrations; commit them before you change its models: python %s makemigrations", name, manage)
+		}
+	}
+	line := detect.Line("python %s migrate --noinput", manage)
+	if apps != nil {
+		line = detect.Line("test -e %s || python %s makemigrations ", first, manage) + strings.Join(apps, " ") + " && " + line
+	}
+	return line
+}
+
+var identifier = regexp.MustCompile(`^\w+$`)

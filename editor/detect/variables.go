@@ -1,0 +1,117 @@
+package detect
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// passedToDriver matches a variable that the code passes as the URL to the driver of MongoDB.
+var passedToDriver = regexp.MustCompile(`(?:mongoose\s*\.connect|MongoClient(?:\.connect)?)\(\s*` +
+	`(?:process\.env\.|os\.(?:getenv\(|environ\[|environ\.get\()["'])([A-Z_]+)\b`)
+
+var (
+	// withURL matches a variable with a URL as its default in the code, or as its value in a sample of .env.
+	withURL = regexp.MustCompile(`(?m)(?:^(?:export )?([A-Z_]+)=|env\.([A-Z_]+)\s*(?:\|\||\?\?)|\(\s*["']([A-Z_]+)["'](?:,|\) or))` +
+		"\\s*(?:default=)?[\"'`]?" + schemes + `[\w+]*://`)
+	// mongoURL matches the names for the URL of MongoDB, which has no usual one.
+	mongoURL = regexp.MustCompile(`^(MONGO|ATLAS)\w*(UR[IL]|STRING|CONNECT(ION)?)$`)
+)
+
+// urlVariables returns the variables that may have the URL of a service, the usual one first. Unusual ones only count if
+// the code has no other, because they may be for a second server.
+func (d *Description) urlVariables(p *Project, s Service) []string {
+	names := strings.Fields(kinds[s.index()].urls)
+	if s == MongoDB {
+		for _, m := range p.Search(passedToDriver) {
+			names = append(names, m.Groups[1])
+		}
+	}
+	if slices.ContainsFunc(names, p.reads) {
+		return names
+	}
+	var unusual []string
+	for _, m := range p.Search(withURL) {
+		if named, _ := ServiceNamed(m.Groups[4]); named == s {
+			unusual = append(unusual, m.Groups[1]+m.Groups[2]+m.Groups[3])
+		}
+	}
+	if s == MongoDB {
+		unusual = append(unusual, p.mentioned(mongoURL)...)
+		if !d.needsSQL() && !p.codeHas("sqlite") {
+			unusual = append(unusual, strings.Fields(sqlURLs)...)
+		}
+	}
+	return append(names, slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentions(name) })...)
+}
+
+func isForTests(variable string) bool { return strings.Contains(variable, "TEST") }
+
+// ownPrefix matches a variable such as SHOP_DB_USER. Its group is what the other parts begin with.
+var ownPrefix = regexp.MustCompile(`^(\w*(?:DB|DATABASE|POSTGRES|POSTGRESQL|MYSQL)_)USER(?:NAME)?$`)
+
+// prefixes returns what the variables for the parts of a URL begin with. Code without a usual variable for its database
+// may have one prefix of its own.
+func (p *Project) prefixes(s Service) []string {
+	k := kinds[s.index()]
+	usual, own := strings.Fields(k.prefixes), slices.DeleteFunc(p.mentioned(ownPrefix), func(name string) bool {
+		return isForTests(name) || strings.Contains(name, "MONGO") || !p.reads(name)
+	})
+	if s.IsSQL() && len(own) == 1 && !slices.ContainsFunc(strings.Fields(k.urls), p.reads) &&
+		!slices.ContainsFunc(usual, func(prefix string) bool { return p.reads(prefix + "USER") }) {
+		return append(usual, ownPrefix.FindStringSubmatch(own[0])[1])
+	}
+	return usual
+}
+
+// suffixes end the variables for the parts of a URL.
+var suffixes = map[string]string{
+	"HOST": "{host}", "HOSTNAME": "{host}", "SERVER": "{host}", "PORT": "{port}", "USER": "{user}", "USERNAME": "{user}",
+	"PASSWORD": "{password}", "PASS": "{password}", "PWD": "{password}", "PASSWD": "{password}",
+	"DATABASE": "{database}", "NAME": "{database}", "DB": "{database}",
+}
+
+// Bindings returns the variables that give a service to the program: the usual URL, those of its framework, and the
+// usual ones that its code names.
+func (d *Description) Bindings(p *Project, s Service) map[string]string {
+	variables, urls := map[string]string{}, d.urlVariables(p, s)
+	url := "{url}"
+	if own, has := d.Variables[s][urls[0]]; has {
+		url = own
+	}
+	for _, name := range urls {
+		if p.mentions(name) {
+			variables[name] = url
+		}
+	}
+	// Without a URL, the drivers of PostgreSQL read these themselves (its manual, "Environment Variables").
+	implicit := s == PostgreSQL && len(variables) == 0 &&
+		!slices.ContainsFunc(slices.Collect(maps.Values(d.Variables[s])), placeholder.MatchString)
+	for _, prefix := range p.prefixes(s) {
+		for suffix, part := range suffixes { // any order: each has its own name
+			name := prefix + suffix
+			byDriver := implicit && slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
+			if byDriver || p.mentions(name) && (part != "{database}" || s.IsSQL()) {
+				variables[name] = part
+			}
+		}
+	}
+	variables[urls[0]] = url
+	maps.Copy(variables, d.Variables[s])
+	return variables
+}
+
+var placeholder = regexp.MustCompile(`\{(url|host|port|database|user|password)\}`)
+
+// Fill replaces the placeholders in the value of a binding. value gets their names.
+func Fill(text string, value func(part string) string) string {
+	return placeholder.ReplaceAllStringFunc(text, func(match string) string { return value(strings.Trim(match, "{}")) })
+}
+
+// Imported returns the value of a binding for a recipe, with the variables that it imports from the package of the service.
+func (s Service) Imported(text string) string {
+	return Fill(text, func(part string) string {
+		return "{{" + s.Facet() + "_0_" + strings.Replace(part, "host", "ip", 1) + "}}"
+	})
+}

@@ -1,0 +1,39 @@
+package detect
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+// projectOf returns a project with files, which are given as names and texts in turn.
+func projectOf(files ...string) *Project {
+	fsys := fstest.MapFS{}
+	for file := range slices.Chunk(files, 2) {
+		fsys[file[0]] = &fstest.MapFile{Data: []byte(file[1])}
+	}
+	return NewProject(fsys, slices.Sorted(maps.Keys(fsys)), Choices{})
+}
+
+func TestVariablesOfAService(t *testing.T) {
+	for _, c := range []struct {
+		service          Service
+		file, code, want string
+	}{
+		{MariaDB, "a.py", `environ["DBHOST"], environ["DBPASS"]`, "DATABASE_URL DBHOST DBPASS"},
+		{MariaDB, "a.go", `Getenv("SHOP_DB_USER") Getenv("SHOP_DB_NAME") Getenv("TEST_DB_USER")`, "DATABASE_URL SHOP_DB_NAME SHOP_DB_USER"},
+		{MariaDB, "a.js", `env.DB_USER, env.BILLING_DB_USER`, "DATABASE_URL DB_USER"},
+		{MariaDB, "a.js", `env.DATABASE_URL, env.BILLING_DB_USER, env.OLD || "mysql://old"`, "DATABASE_URL"},
+		{PostgreSQL, "a.py", `getenv("DSN", "postgres://localhost/a"), getenv("QUEUE", "redis://localhost")`, "DATABASE_URL DSN"},
+		{MongoDB, ".env.example", "STORE=mongodb+srv://a\nTEST_STORE=mongodb://b", "MONGODB_URI STORE"},
+		{MongoDB, "a.js", `const url = process.env.ATLAS_URI ?? process.env.DB_URL`, "ATLAS_URI DB_URL MONGODB_URI"},
+	} {
+		d := &Description{Needs: []Need{{Service: c.service}}}
+		got := slices.Sorted(maps.Keys(d.Bindings(projectOf(c.file, c.code), c.service)))
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("%s in %s: got %s, want %s", c.service, c.code, got, c.want)
+		}
+	}
+}
