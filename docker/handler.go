@@ -59,6 +59,8 @@ type Handler struct {
 
 	// filling is held while a container with a shared volume is created, because the engine then copies files into it.
 	filling sync.Mutex
+	// restoring is held while written files are compared with those of shared volumes, and copied there.
+	restoring sync.Mutex
 
 	mu        sync.Mutex
 	engines   map[string]*Engine // by endpoint

@@ -166,6 +166,8 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 		return false, ignoreAbsent(err)
 	}
 	h.step("restore the files of the program")
+	h.restoring.Lock()
+	defer h.restoring.Unlock()
 	return true, c.withWrittenVolume(ctx, func(id string) error {
 		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: writtenArchive})
 		if err != nil {
@@ -180,10 +182,10 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 	})
 }
 
-// copyNewer copies the files of an archive into a container, unless it has a newer one. A file that has become a link or a
-// part of a volume goes there. Other processes may have filled the target of a link, so an empty file does not replace
-// it, and an older one is put beside it. The engine answers no other request about the files of a container during
-// a copy, so the choice is first written to a file.
+// copyNewer copies the files of an archive into a container. A file that has become a link or a part of a volume goes
+// there. The newer of two files gets the name, and the older one is kept beside it, unless the image has it. In a volume,
+// which other processes may have filled, an empty file replaces nothing. The engine answers no other request about the
+// files of a container during a copy, so the choice is first written to a file.
 func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.File) error {
 	archive, missing := tar.NewWriter(chosen), map[string]bool{}
 	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
@@ -201,14 +203,19 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.Fi
 			return true, ignoreAbsent(err)
 		}
 		newer := got.Stat.Mtime.Truncate(time.Second).After(head.ModTime)
+		shared := linked || slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
+			return strings.HasPrefix(head.Name, m.Destination+"/")
+		})
 		switch {
-		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || linked && head.Size == 0:
+		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || shared && head.Size == 0:
 			return false, nil
-		case linked && newer && got.Stat.Size > 0:
-			head.Name += ".old"
+		case shared && got.Stat.Size == 0, !shared && !newer:
+			return true, nil
+		case newer:
+			head.Name = oldName(head.Name, head.ModTime)
 			return true, nil
 		}
-		return linked || !newer, nil
+		return true, c.archiveAsOld(ctx, archive, head.Name)
 	})
 	if err = errors.Join(err, archive.Close()); err == nil {
 		_, err = chosen.Seek(0, io.SeekStart)
@@ -217,6 +224,24 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.Fi
 		_, err = c.engine.api.CopyToContainer(ctx, c.ID, client.CopyToContainerOptions{DestinationPath: "/", Content: io.NopCloser(chosen)})
 	}
 	return err
+}
+
+// oldName returns the name under which the older of two files is kept.
+func oldName(name string, changed time.Time) string {
+	return name + changed.UTC().Format(".20060102-150405.old")
+}
+
+// archiveAsOld adds a file of the container to an archive, under its oldName.
+func (c inspected) archiveAsOld(ctx context.Context, to *tar.Writer, name string) error {
+	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: name})
+	if err != nil {
+		return err
+	}
+	defer got.Content.Close()
+	return filterArchive(to, got.Content, func(head *tar.Header) (bool, error) {
+		head.Name = oldName(name, head.ModTime)
+		return true, nil
+	})
 }
 
 // derived matches the paths of what programs write again by themselves: caches, compiled files and logs.

@@ -66,7 +66,7 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 
 	p.environ = append(p.environ, offline...)
 	p.replace(code, `"one"`, `"two"`)
-	p.up()
+	p.expect(p.up(), fmt.Sprintf("! port %d does not answer until the next /web has started", p.port))
 	p.expect(p.get("/"), pages[1])
 
 	original := p.read(manifest)
@@ -97,6 +97,8 @@ func TestPythonWithItsDatabase(t *testing.T) {
 	t.Parallel()
 	p := newSource(t, "python", map[string]string{
 		"requirements.txt": flaskRequirements + "psycopg2-binary==2.9.10\n",
+		"schema.sql": "\uFEFFDROP DATABASE shop;\r\nCREATE DATABASE shop\r\n  OWNER ann;\r\n\\c shop\r\n" +
+			"DROP TABLE IF EXISTS seen;\r\nCREATE TABLE seen (version text PRIMARY KEY);\r\nALTER TABLE seen OWNER TO ann;\r\n",
 		"app.py": `import os
 
 import psycopg2
@@ -109,7 +111,6 @@ VERSION = "one"
 @app.get("/")
 def index() -> str:
     with psycopg2.connect(os.environ["DATABASE_URL"]) as db, db.cursor() as sql:
-        sql.execute("CREATE TABLE IF NOT EXISTS seen (version text PRIMARY KEY)")
         sql.execute("INSERT INTO seen VALUES (%s) ON CONFLICT DO NOTHING", [VERSION])
         sql.execute("SELECT string_agg(version, ' ' ORDER BY version) FROM seen")
         return f"{VERSION} as {os.getuid()} has {sql.fetchone()[0]}"
@@ -118,9 +119,15 @@ def index() -> str:
 	p.expect(p.generate(), "postgresql, for psycopg2-binary")
 	p.replace(generatedDockerfile, "FROM python:", "FROM 127.0.0.1:1/python:")
 	pages := [2]string{"^one" + notRoot + " has one$", "^two" + notRoot + " has one two$"}
+	online := slices.Clone(p.environ)
 	out := p.checkEdits("app.py", "requirements.txt", pages,
 		"PIP_INDEX_URL="+noMirror, "PIP_EXTRA_INDEX_URL="+noMirror, "PIP_RETRIES=0")
 	p.expect(out, "built on Debian 12 with python3")
+
+	p.environ = online
+	p.write("schema.sql", p.read("schema.sql")+"-- the job runs again, and drops nothing\n")
+	p.expect(p.up(), "replace /schema")
+	p.expect(p.get("/"), pages[1])
 }
 
 // The program ignores PORT, listens on the loopback address, and looks for Redis there.
@@ -160,6 +167,32 @@ redis.once("data", () => http.createServer((_, response) => response.end(page)).
 	p.run("roboconf", "init", "--keep", "starts.txt", "--keep", "notes")
 	p.up()
 	p.expect(p.get("/"), " 3 xxxx$")
+	p.expect(p.run("roboconf", "down"), "its volumes are kept")
+	p.up()
+	p.expect(p.get("/"), " 4 xxxxx$")
+}
+
+// Two processes have each written their own copy of three files, which then move to one volume. The user saves a fourth.
+func TestKeptFilesOfTwoProcesses(t *testing.T) {
+	t.Parallel()
+	p := newSource(t, "kept", map[string]string{
+		"package.json": `{"engines": {"node": "22"}}`,
+		"Procfile":     "web: node server.js\nworker: node server.js\n",
+		"server.js":    `require("http").createServer((_, response) => response.end()).listen(process.env.PORT);`,
+	})
+	p.generate()
+	p.up()
+	in := func(machine, script string) string {
+		return p.run("docker", "exec", "--user=app", "--workdir=/app", p.container(machine), "sh", "-c", script)
+	}
+	in("web", "echo old >a.txt; touch -d '-1 hour' a.txt; echo new >b.txt; echo rows >c.txt; touch -d '-1 hour' c.txt")
+	in("worker", "echo new >a.txt; echo old >b.txt; touch -d '-1 hour' b.txt; touch c.txt")
+	in("web", "echo written >d.txt; touch -d 2020-01-01 d.txt")
+	p.write("d.txt", "saved\n")
+	p.run("roboconf", "init", "--keep", "a.txt", "--keep", "b.txt", "--keep", "c.txt")
+	p.up()
+	p.expect(in("web", "cat a.txt $(readlink a.txt).*.old b.txt $(readlink b.txt).*.old c.txt"), "^new\nold\nnew\nold\nrows\n$")
+	p.expect(in("web", "cat d.txt d.txt.*.old"), "^saved\nwritten\n$")
 }
 
 // The program does without net/http, which takes long to compile.

@@ -91,7 +91,7 @@ func (f *Record) writtenNotes(ctx context.Context, where platform.Provider, c Pl
 		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
 		files, moved, _ := replacer.WrittenFiles(ctx, spec) // the replacement reports an engine that fails
 		if len(files) > 0 && moved {
-			notes = append(notes, fmt.Sprintf("the next %s gets what its program wrote: %s; "+
+			notes = append(notes, fmt.Sprintf("the next %s gets what its program wrote: %s (as *.old where the image has a newer file); "+
 				"to share such files with other processes, or to keep them in a cluster: roboconf init --keep PATH", path, api.Few(files)))
 		} else if len(files) > 0 {
 			notes = append(notes, fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s", path, api.Few(files)))
