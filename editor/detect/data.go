@@ -18,11 +18,17 @@ var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database
 // besideFile matches a line whose path begins at the folder of its file, and not at that of the program.
 var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
 
-var baseVariable = regexp.MustCompile(`(?i)\bbase_?(dir|path)\b`)
+var (
+	baseVariable = regexp.MustCompile(`(?i)\bbase_?(dir|path)\b`)
+	constant     = regexp.MustCompile(`^(?:const )?(\w+) *= *["'][\w.-]+\.\w+["'];?$`)
+)
 
 // baseLine returns the line at a place, with the definition of its base folder if that is a variable of the same file.
 func (p *Project) baseLine(at Place) string {
 	line := p.LineAt(at)
+	if m := constant.FindStringSubmatch(line); m != nil { // another line may join it to a folder
+		line += regexp.MustCompile(`.*(?:join\w*\(|resolve\(| / ).*\b` + m[1] + `\b.*`).FindString(p.Code(at.File))
+	}
 	if name := baseVariable.FindString(line); name != "" && !strings.Contains(line, "__file__") {
 		line += regexp.MustCompile(`\b` + name + `\s*=.*__file__.*`).FindString(p.Code(at.File))
 	}

@@ -39,8 +39,15 @@ func (p *Project) findSecrets(d *Description) {
 // loadsDotenv matches the ways to read .env that fail without that file.
 var loadsDotenv = regexp.MustCompile(`godotenv|--env-file[ =]|loadEnvFile\(|SetConfigFile\("\.env|Dotenv(::|\.load)`)
 
-// provideDotenv adds an empty .env for a program that demands the file. Its variables come by the environment.
+// parsesDotenv matches the calls that return the values of .env, and ignore the environment.
+var parsesDotenv = regexp.MustCompile(`dotenv_values\((["']\.env["'])?\)`)
+
+// provideDotenv adds an empty .env for a program that demands the file. Its variables come by the environment, so for a
+// program that only reads the file, its start writes them there.
 func (p *Project) provideDotenv(d *Description) {
+	if d.Start != "" && len(p.Search(parsesDotenv, ".py")) > 0 {
+		d.Start = "env >.env && " + d.Start
+	}
 	commands := strings.Join(p.Commands(), "\n") + d.Start + p.Code("package.json")
 	if p.Has(".env") || !loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
 		text := p.Code(name)

@@ -66,8 +66,15 @@ func (p *Project) findSchema(s Service) string {
 	files := slices.DeleteFunc(p.Glob("*.sql", "*/*.sql", "*/*/*.sql"), func(name string) bool {
 		return notSchema.MatchString(name) || !createTable.MatchString(p.Code(name)) || foreignSyntax[s].MatchString(p.Code(name))
 	})
-	if len(files) == 0 || len(p.Search(makesTables, append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"},
+	if len(p.Search(makesTables, append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"},
 		sourceSuffixes...)...)) > 0 {
+		return ""
+	} else if len(files) == 0 {
+		for _, name := range p.Glob("[Rr][Ee][Aa][Dd][Mm][Ee]*") {
+			if found := createTable.FindString(p.Code(name)); found != "" {
+				p.Warn(p.Find(name, found), "nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
+			}
+		}
 		return ""
 	}
 	at := slices.IndexFunc(files, func(name string) bool { return path.Base(name) == "schema.sql" })
@@ -99,9 +106,13 @@ func (d *Description) schemaStages() []Stage {
 	}
 	client, call := "postgresql-client", "psql -qtA"
 	tables := "SELECT count(*) FROM pg_stat_user_tables"
+	edits := `/^.c(onnect)? /d`
 	if d.Needs[at].Service == MariaDB {
 		client, call = "mariadb-client-core", `mariadb -fN --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`
 		tables = "SELECT count(*) FROM information_schema.tables WHERE table_schema = database()"
+		// Dumps of MySQL have a collation of its own, and the tools that write them put the database before each table.
+		edits = `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
+			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`
 	}
 	const own = `(create|drop|alter)\s+(database|user|role)\s|use\s+\S+\s*;|grant .* on .* to |flush privileges|alter .* owner to `
 	return []Stage{{From: "debian:bookworm-slim", Name: SchemaProcess, Fallback: []string{}, Steps: []Step{
@@ -111,7 +122,7 @@ func (d *Description) schemaStages() []Stage {
 			"sql() { "+call+"; }",
 			`tables=$(echo "`+tables+`" | sql) && [ "$tables" ] || exit 1`,
 			`[ "$tables" = 0 ] || exit 0`,
-			`sed -E -e "1s/^\xEF\xBB\xBF//; /^.c(onnect)? /d; s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g" \`,
+			`sed -E -e "1s/^\xEF\xBB\xBF//; `+edits+`" \`,
 			`  -e "/^\s*(`+own+`)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
 			`  schema.sql | sql 2>errors >/dev/null && ! grep -q ERROR errors || { grep -i error errors; exit 1; }`),
 		Copy(d.Needs[at].Schema, "schema.sql"),

@@ -137,6 +137,9 @@ var absoluteOutDir = regexp.MustCompile(`outDir:[^\n]*(?:__dirname|import\.meta\
 
 func (p *project) nest(m *manifest) framework {
 	f := framework{name: "NestJS", build: "nest build", start: "node dist/main.js"}
+	if m.uses("@nestjs/cli")+p.root.uses("@nestjs/cli") == "" {
+		f.build = "" // tsc runs if the command needs its result
+	}
 	if m.Scripts["start:prod"] != "" {
 		f.script = "start:prod"
 	}

@@ -110,8 +110,7 @@ func (want command) fixFor(f cause.Finding) string {
 	case problem == cause.RefusedPassword:
 		return "a database keeps the password of its first start with its data, so use that one, or change it in the database"
 	case problem == cause.MissingTable:
-		return "create the tables once in roboconf shell; a migration, which may run at each start, goes into a Procfile as " +
-			"release: COMMAND"
+		return "write a command that creates missing tables, and may run at each start, into a Procfile as release: COMMAND"
 	case problem == cause.NoLocalServer && want.image != nil && len(want.image.Localhost) == 0:
 		return "no database runs on its own machine; add one with roboconf init --needs, and read its address from the variables"
 	}
