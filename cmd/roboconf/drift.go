@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,8 +23,8 @@ func driftCommand(s streams) *cobra.Command {
 		Long: "Compares the machines of a deployment with what its manager created: machines that are gone or stopped, another size, lost labels.\n" +
 			"With a path it does something: --repair starts a machine again, and returns its address and its volumes; --replace undeploys it with\n" +
 			"everything on it, then creates a new one; --accept does not report the differences any more.\n" +
-			"Replacing a machine interrupts the application.\n" + confirmHelp +
-			"Exit code: 0 nothing was changed, 1 there are differences.",
+			"Replacing a machine interrupts the application; the command waits until that serves again.\n" + confirmHelp +
+			"Exit code: 0 nothing was changed, 1 there are differences, or something did not start after --replace.",
 		Example: "  roboconf drift --at staging\n  roboconf drift --at staging --replace /vm",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -36,9 +38,13 @@ func driftCommand(s streams) *cobra.Command {
 				return err
 			}
 			for choice, at := range choices {
-				if *at != "" {
-					return resolveDrifts(cmd.Context(), f, list, choice, *at)
+				if *at == "" {
+					continue
 				}
+				if err := resolveDrifts(cmd.Context(), f, list, choice, *at); err != nil || choice != api.DriftReplace {
+					return err
+				}
+				return awaitMachine(cmd.Context(), s, f, *at)
 			}
 			if format == "json" {
 				err = writeJSON(s.out, append([]api.Drift{}, list...), "")
@@ -76,6 +82,21 @@ func resolveDrifts(ctx context.Context, f deployed, list []api.Drift, choice, pa
 		return fmt.Errorf("%s %s: nothing was changed there for which that helps", choice, path)
 	}
 	return nil
+}
+
+// awaitMachine waits until a new machine serves and its importers use it. Other instances may have been stopped before.
+func awaitMachine(ctx context.Context, s streams, f deployed, path string) error {
+	if err := f.AwaitStarted(ctx); !errors.Is(err, api.ErrStuck) {
+		return err
+	}
+	st, err := f.Status(ctx)
+	for _, i := range st.Instances {
+		if i.UpdateFailed || !i.Started() && (strings.HasPrefix(i.Path+"/", path+"/") || !i.Machine && i.Problem != "") {
+			fmt.Fprint(s.out, notStarted(f.selector(), i))
+			err = errProblems
+		}
+	}
+	return err
 }
 
 func writeDrifts(s streams, list []api.Drift) error {

@@ -143,7 +143,9 @@ func (u *upRun) explainStuck(ctx context.Context) error {
 		return err
 	}
 	u.out.stuck(st)
-	if advice := adviseRollout(u.out.of, st.Rollout); advice != "" {
+	if st.Rollout.Failed && u.neverGood(ctx) {
+		u.out.say("there is no good release to return to")
+	} else if advice := adviseRollout(u.out.of, st.Rollout); advice != "" {
 		u.out.say(advice)
 	}
 	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
@@ -156,6 +158,12 @@ func (u *upRun) explainStuck(ctx context.Context) error {
 		u.out.say("the way back failed: " + err.Error())
 	}
 	return errProblems
+}
+
+// neverGood reports whether it is known that no release has been good.
+func (u *upRun) neverGood(ctx context.Context) bool {
+	list, err := client.Get(ctx, u.c, api.GetReleases, api.None{})
+	return err == nil && !slices.ContainsFunc(list, func(r api.Release) bool { return r.Result == api.ReleaseGood })
 }
 
 // rolloutLine describes an open rollout.

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/wait"
 )
 
 // The commands of docs/tutorial.md work as typed, and print the lines that follow them there.
@@ -30,22 +29,14 @@ func TestTutorial(t *testing.T) {
 	for _, entry := range typed {
 		lines := strings.Split(strings.TrimSpace(entry), "\n")
 		line := strings.ReplaceAll(lines[0], "localhost:8000", address)
-		run := func() error {
-			said, err := u.shell(t, dir, line).CombinedOutput()
-			for _, want := range lines[1:] {
-				if err == nil && !strings.Contains(string(said), want) {
-					err = fmt.Errorf("want %q", want)
-				}
+		said, err := u.shell(t, dir, line).CombinedOutput()
+		for _, want := range lines[1:] {
+			if err == nil && !strings.Contains(string(said), want) {
+				err = fmt.Errorf("want %q", want)
 			}
-			if err != nil {
-				return fmt.Errorf("%s: %w:\n%s", line, err, said)
-			}
-			return nil
 		}
-		if line == "curl -s "+address { // some seconds later
-			wait.Until(t, line, run)
-		} else if err := run(); err != nil {
-			t.Fatal(err)
+		if err != nil {
+			t.Fatalf("%s: %v:\n%s", line, err, said)
 		}
 		if line == "roboconf init" {
 			port := onFreePort(t, filepath.Join(dir, "roboconf/graph/Web/recipe.properties"), " 8000:")
