@@ -114,7 +114,8 @@ func (d *Description) schemaStages() []Stage {
 		edits = `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
 			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`
 	}
-	const own = `(create|drop|alter)\s+(database|user|role)\s|use\s+\S+\s*;|grant .* on .* to |flush privileges|alter .* owner to `
+	const own = `(create|drop|alter)\s+(database|user|role)\s|use\s+\S+\s*;|` +
+		`grant .* on .* to |flush privileges|alter .* owner to `
 	return []Stage{{From: "debian:bookworm-slim", Name: SchemaProcess, Fallback: []string{}, Steps: []Step{
 		Apt(client), AsAppUser(),
 		Comment("This fills a database that has no tables. Statements about databases and accounts are left out."),
