@@ -169,7 +169,7 @@ func TestLampLosesNoRequest(t *testing.T) {
 	b.edit(t, "graph/HAProxy/scripts/update.sh", "set -eu\n", "set -eu\nwhile [ -e "+holdFile+" ]; do sleep 0.1; done\n")
 	page := filepath.Join(b.worker, b.page)
 	b.edit(t, page, `"where")) %>`, `"where")) %> v1 on <%= request.getLocalPort() %>`)
-	b.edit(t, page, "\tClass.forName", "\tif (request.getParameter(\"slow\") != null) Thread.sleep(200);\n\tClass.forName")
+	b.edit(t, page, "\tClass.forName", "\tif (request.getParameter(\"slow\") != null) Thread.sleep(400);\n\tClass.forName")
 	finish(t, b.begin())
 	url := b.published(t, "/front") + "/?slow"
 	b.traffic = startTraffic(t, url)

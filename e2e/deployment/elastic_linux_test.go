@@ -81,7 +81,7 @@ func startElasticLamp(t *testing.T) *story {
 		edit(t, in("rules.autonomic/tomcats.drl"), "at 150\n", "at 150\nshrink after 10s\n")
 		edit(t, in("graph/HAProxy/templates/haproxy.cfg"),
 			"retries 5\n\toption redispatch 1\n\tretry-on ", "retries 0\n\t# retry-on ")
-		edit(t, in("graph/GuestBook/files/guestbook/index.jsp"), "\tClass.forName", "\tThread.sleep(50);\n\tClass.forName")
+		slowPages(t, o)
 		heal := "rule \"heal\"\nwhen\n\t@machine-dead-for(3s)\nthen\n\t@repair\nend\n"
 		if err := os.WriteFile(in("rules.autonomic/heal.drl"), []byte(heal), 0o600); err != nil {
 			t.Fatal(err)

@@ -154,11 +154,16 @@ func (s *story) asForetold(t *testing.T, sample string) {
 	simulatortest.Simulate(t, sample, simulatortest.Start).Check(t, moves)
 }
 
+// slowPages makes the guest book wait, so that visitors always have requests open without using up the processors.
+func slowPages(t *testing.T, o *deployment.Options) {
+	edit(t, filepath.Join(o.Source, "graph/GuestBook/files/guestbook/index.jsp"), "\tClass.forName", "\tThread.sleep(50);\n\tClass.forName")
+}
+
 // The lamp serves while a Tomcat more comes, while another one dies and comes back, while a third one cannot be reached.
 func TestLabOfLamp(t *testing.T) {
 	t.Parallel()
 	e2e.Docker.Require(t)
-	s := startLab(t, "lamp")
+	s := startLab(t, "lamp", func(o *deployment.Options) { slowPages(t, o) })
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
 	v := s.visit(t, patient)

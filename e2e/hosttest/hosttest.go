@@ -40,8 +40,10 @@ type Hosts struct {
 	api     *client.Client
 }
 
-// serve starts the SSH server. It accepts the key that is its argument.
-const serve = `mkdir -p /run/sshd /root/.ssh; echo "$0" >/root/.ssh/authorized_keys; ssh-keygen -A; exec `
+// serve starts the SSH server. It accepts the key that is its argument. The default key exchange, and zlib on each
+// copy of the program, would take much of the time of the tests.
+const serve = `printf 'KexAlgorithms curve25519-sha256\nCompression no\n' >/etc/ssh/sshd_config.d/fast.conf
+mkdir -p /run/sshd /root/.ssh; echo "$0" >/root/.ssh/authorized_keys; ssh-keygen -A; exec `
 
 // Start starts n hosts that also have some Debian packages. With the package systemd, the hosts run it as their first
 // process. Start returns when their SSH servers answer.

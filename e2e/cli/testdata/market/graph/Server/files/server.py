@@ -26,7 +26,7 @@ def call(address):
 def post():
     global failed
     if is_web:
-        time.sleep(0.2)
+        time.sleep(0.4)
     failed += status != 200
     return status, f"{name}({' '.join(map(call, imported))})" if imported else name
 
