@@ -28,7 +28,7 @@ FUZZTIME ?= 20s
 # the network of this host, so it must not meet Podman in e2e/deployment.
 E2E := ./e2e/cli ./e2e/swarm ./e2e/...
 # SAMPLED are the packages in which -short selects a fixed sample of the cases.
-SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l 'testing\.Short()' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
+SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l -e 'testing\.Short()' -e 'seed\.Sample' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.
 DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/targetkeys ./runtime/api ./simulator/scenario ./tui
 # CATALOGUE has the table of findings, which the documents are made from.
@@ -53,6 +53,9 @@ compile-race: ## the same for make race and make e2e RACE=1
 
 run: build ## open the workbench on samples/lamp
 	bin/roboconf samples/lamp
+
+# Tests and their linker trade memory for time.
+test race stories: export GOGC ?= 400
 
 test: ## run the tests that need only Go
 	$(TESTRUN) $(or $(PACKAGES),./...) -- $(if $(FULL),,-short) $(TESTFLAGS)

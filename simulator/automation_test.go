@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -99,8 +100,8 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 	if len(periods) != 2 {
 		t.Fatalf("the rules have the sleep periods %v", periods)
 	}
-	runs := 0
-	for seed := range uint64(4) {
+	runs, seeds := 0, seed.Sample([]uint64{0, 1, 2, 3}, 4)
+	for _, seed := range seeds {
 		w := New(app, Options{Seed: seed})
 		u := &undying{deaths: 0.04}
 		u.install(w)
@@ -134,7 +135,7 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 			t.Errorf("seed %d: %+v has not ended", seed, a.Runs)
 		}
 	}
-	if runs < 50 {
+	if runs < 50*len(seeds)/4 {
 		t.Errorf("only %d runs of rules", runs)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/assist"
 	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/samples"
@@ -32,7 +33,7 @@ func TestLensesLeadToReferences(t *testing.T) {
 // A hover covers its place, and a completion replaces a text around it, in both languages (LSP 3.17 requires the same
 // of the ranges of completions).
 func TestAnswersStayAtTheirPlace(t *testing.T) {
-	for _, s := range samples.All() {
+	for _, s := range seed.Sample(samples.All(), 4) {
 		g := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
 		french := g
 		french.Language = diag.French

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/decl"
@@ -317,24 +318,14 @@ func messy(graph, instances string) folder {
 	}
 }
 
-// sampled returns a list, or each nth element of it with -short.
-func sampled[E any](list []E, n int) (some []E) {
-	for i, e := range list {
-		if i%n == 0 || !testing.Short() {
-			some = append(some, e)
-		}
-	}
-	return some
-}
-
 // DIA-52: the same in the shared corpus, read in place.
 func TestFixesCureTheCorpus(t *testing.T) {
 	t.Parallel()
 	corpus := testenv.Corpus(t)
-	for _, dir := range sampled(projects(t, corpus), 8) {
+	for _, dir := range seed.Sample(projects(t, corpus), 8) {
 		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) { cured(t, dir, readFolder(t, dir), load.Options{}, 6) })
 	}
-	for _, file := range sampled(single(corpus), 8) {
+	for _, file := range seed.Sample(single(corpus), 8) {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/internal/testenv"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -160,8 +161,9 @@ func TestRenamingIsLawful(t *testing.T) {
 // The examples of what is wrong are applications with every mistake that there is.
 func TestRenamingIsLawfulInExamples(t *testing.T) {
 	t.Parallel()
-	did := 0
-	for p := range page.All() {
+	did, all := 0, slices.Collect(page.All())
+	pages := seed.Sample(all, 8)
+	for _, p := range pages {
 		if len(p.Wrong) == 0 {
 			continue
 		}
@@ -175,7 +177,7 @@ func TestRenamingIsLawfulInExamples(t *testing.T) {
 			}
 		})
 	}
-	if did < 500 {
+	if did < 500*len(pages)/len(all) {
 		t.Errorf("only %d names were changed", did)
 	}
 }
@@ -184,7 +186,7 @@ func TestRenamingIsLawfulInExamples(t *testing.T) {
 func TestRenamingIsLawfulInTheCorpus(t *testing.T) {
 	t.Parallel()
 	corpus := testenv.Corpus(t)
-	for _, dir := range sampled(projects(t, corpus), 8) {
+	for _, dir := range seed.Sample(projects(t, corpus), 8) {
 		t.Run(strings.TrimPrefix(dir, corpus), func(t *testing.T) {
 			files := readFolder(t, dir)
 			for _, n := range allNames(snapshotOf(files, load.Options{}), files) {

@@ -36,6 +36,7 @@ func Scripts(t *testing.T, dir string, prepare func(*testscript.Env) error) test
 			e.Setenv("SAMPLES", samples)
 			e.Setenv("HOME", own.TempDir()) // testscript sets /no-home, which root can create and all runs would share
 			e.Setenv("NO_COLOR", "1")
+			e.Setenv("GOGC", "400") // it saves a quarter of each start of the program
 			e.Setenv("XDG_STATE_HOME", state)
 			e.Defer(func() { Sweep(own, filepath.Join(state, "roboconf", "sites"), e.WorkDir) })
 			return prepare(e)

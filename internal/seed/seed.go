@@ -47,3 +47,13 @@ func Rand(t testing.TB) *rand.Rand {
 	t.Helper()
 	return rand.New(rand.NewPCG(First(t), 0))
 }
+
+// Sample returns all cases of a test, or each nth one with -short.
+func Sample[E any](cases []E, n int) (some []E) {
+	for i, c := range cases {
+		if i%n == 0 || !testing.Short() {
+			some = append(some, c)
+		}
+	}
+	return some
+}

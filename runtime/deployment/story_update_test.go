@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -365,6 +366,7 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 			s.Reach(lifecycle.DeployedStarted, "/front/balancer")
 			start()
 			time.Sleep(c.after)
+			synctest.Wait()
 			update()
 			wantIs(t, s.Started(t.Context()), api.ErrStuck)
 			_, err := s.WayBack(t.Context(), 1, c.awaited)

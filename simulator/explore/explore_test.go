@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -148,7 +149,7 @@ func replay(t *testing.T, f *Finding, app *model.Application) *simulator.Report 
 }
 
 func TestMistakes(t *testing.T) {
-	for _, c := range mistakes {
+	for _, c := range seed.Sample(mistakes, 3) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			f := expectFinding(t, Options{Kinds: []Kind{c.kind}}, appOf(site, c.sound, c.wrong), appOf(site, c.sound))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/model"
 )
 
@@ -49,7 +50,7 @@ func TestPlanted(t *testing.T) {
 	if len(all) < 20 {
 		t.Fatalf("%d applications", len(all))
 	}
-	for _, file := range all {
+	for _, file := range seed.Sample(all, 10) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			t.Parallel()
 			p := readPlanted(t, file)

@@ -31,6 +31,8 @@ type Driver struct {
 	now    time.Time
 	timers []timer
 	queue  []tea.Cmd
+	// unseen is set while the frames of a timer are not drawn.
+	unseen bool
 
 	// Clipboard is the last copied text.
 	Clipboard string
@@ -84,7 +86,9 @@ func (d *Driver) Send(msgs ...tea.Msg) {
 func (d *Driver) update(msg tea.Msg) {
 	model, cmd := d.model.Update(msg)
 	d.model = model
-	d.model.View() // as the program does after each message
+	if !d.unseen {
+		d.model.View() // as the program does after each message
+	}
 	d.queue = append(d.queue, cmd)
 }
 
@@ -230,11 +234,20 @@ func (d *Driver) Waiting() int { return len(d.timers) }
 // Advance advances the clock; due timers fire in order, including new ones.
 func (d *Driver) Advance(by time.Duration) {
 	d.t.Helper()
-	for end := d.now.Add(by); ; {
-		if !d.fire(end) {
-			d.now = end
-			return
-		}
+	end := d.now.Add(by)
+	d.fireAll(end)
+	d.now = end
+}
+
+// fireAll triggers all timers that are due until a point in time. With -short, it draws only every tenth frame and the
+// last one, because animations take most of the time of the tests.
+func (d *Driver) fireAll(until time.Time) {
+	d.t.Helper()
+	for n := 1; d.fire(until); n++ {
+		d.unseen = testing.Short() && n%10 != 0
+	}
+	if d.unseen = false; testing.Short() {
+		d.model.View()
 	}
 }
 
@@ -276,10 +289,8 @@ func (d *Driver) Wait(what string, cond func(screen string) bool) {
 // WaitRest advances the clock until no timer is left.
 func (d *Driver) WaitRest() {
 	d.t.Helper()
-	for end := d.now.Add(MaxWait); len(d.timers) > 0; {
-		if !d.fire(end) {
-			d.t.Fatalf("no rest within %v, %d timers left\n%s", MaxWait, len(d.timers), d.Screen())
-		}
+	if d.fireAll(d.now.Add(MaxWait)); len(d.timers) > 0 {
+		d.t.Fatalf("no rest within %v, %d timers left\n%s", MaxWait, len(d.timers), d.Screen())
 	}
 }
 
