@@ -117,7 +117,7 @@ var (
 	uploadFolder = regexp.MustCompile(`(` + parts + `["'](?:[\w./-]*/)?uploads?/?["'])`)
 	// route matches a line in which such a name is no folder of the disk.
 	route = regexp.MustCompile(`[(=]\s*["']/[\w/-]*uploads?/?["']|["']upload["']|` +
-		`upload_to|url_for|render\(|(?i:route|prefix|bucket|collection|table)`)
+		`upload_to|url_for|render\(|^\s*path\(|(?i:route|prefix|bucket|collection|table)`)
 	// writes matches the calls that write a whole file. One of its groups is the first argument.
 	writes = regexp.MustCompile(`(?:[wW]riteFile|appendFile|writeJson)\w*\(\s*([^,(\n]+(?:\([^)\n]*\))?),|` +
 		`\bopen\(\s*([^,\n]+),\s*(?:mode=)?["'][wa]|\b(?:FileSync|JSONFile\w*|TinyDB)\(\s*([^,)\n]+)`)

@@ -37,7 +37,8 @@ var (
 	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME|\bName)|port)` +
 		`(?:["']?\]?\s*(?:=>|:=|[:=])\s*(?:"([^"\n]*)"|'([^'\n]*)'|(\d+))|=([\w.-]+)(?:[ "']|$))`)
 	// localRedis matches a client of Redis with the default address.
-	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis)\(\s*(?:\)|(?:host\s*=\s*)?["']` + loopback + `)|` + loopback + `:6379`)
+	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis|[rR]edisStore)\(\s*(?:\)|(?:host\s*=\s*)?["']` + loopback + `)|` +
+		loopback + `:6379`)
 	// hasDefault matches a line in which that address only stands in for a variable.
 	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|` +
 		`\|\||\?\?|\bor\b|default["']?\s*=|\$\{\w+:|^\s*(#|//|\*)`)
@@ -67,27 +68,32 @@ func (p *Project) findLocalServers(d *Description) {
 	}
 }
 
-// findLocal returns the first fixed address of a service; nil if the code has none.
+// findLocal returns the first fixed address of a service, if possible not that of its tests; nil if the code has none.
 func (p *Project) findLocal(s Service) *Local {
+	var all []Local
 	for _, m := range slices.Concat(p.searchFixed(localURL), p.searchFixed(localDSN)) {
 		if named, _ := ServiceNamed(cmp.Or(m.Groups[1], "mysql")); named == s {
-			return &Local{portOf(m.Groups[4]), urlPart(m.Groups[2]), urlPart(m.Groups[3]), m.Groups[5], false, m.At}
+			all = append(all, Local{
+				Port: portOf(m.Groups[4]), User: urlPart(m.Groups[2]), Password: urlPart(m.Groups[3]), Database: m.Groups[5], At: m.At,
+			})
 		}
 	}
-	if s == Redis {
-		if found := p.searchFixed(localRedis); len(found) > 0 {
-			return &Local{At: found[0].At}
+	switch {
+	case s == Redis:
+		for _, m := range p.searchFixed(localRedis) {
+			all = append(all, Local{At: m.At})
+		}
+	case s.IsSQL():
+		for _, m := range p.searchFixed(localHost) {
+			if l := p.settingsAround(m.At); l.User+l.Database != "" { // otherwise the program listens there
+				all = append(all, l)
+			}
 		}
 	}
-	if !s.IsSQL() {
+	if all == nil {
 		return nil
 	}
-	for _, m := range p.searchFixed(localHost) {
-		if l := p.settingsAround(m.At); l.User+l.Database != "" { // otherwise the program listens there
-			return &l
-		}
-	}
-	return nil
+	return &all[max(0, slices.IndexFunc(all, func(l Local) bool { return !strings.Contains(l.Database, "test") }))]
 }
 
 var sourceSuffixes = []string{".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb"}

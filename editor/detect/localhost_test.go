@@ -27,6 +27,8 @@ func TestServersOnLocalhost(t *testing.T) {
 		{PostgreSQL, `app.config["SQLALCHEMY_DATABASE_URI"] = "postgresql://ann@localhost/shop"`, local(0, "ann", "", "shop")},
 		{MariaDB, "Host: \"localhost\",\nUsername: \"ann\",\nName: \"shop\",", local(0, "ann", "", "shop")},
 		{MariaDB, "user: 'ann',\npassword: null,\nhost: 'localhost'\n},\ntest: {\npassword: 'other'", local(0, "ann", "", "")},
+		{PostgreSQL, "test: 'postgres://localhost/shop_test'\ndevelopment: 'postgres://localhost/shop'", local(0, "", "", "shop")},
+		{Redis, `new RedisStore()`, local(0, "", "", "")},
 		{Redis, `r = redis.Redis()`, local(0, "", "", "")},
 
 		{PostgreSQL, `app.run(host="127.0.0.1", port=5000)`, nil},

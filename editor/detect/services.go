@@ -90,7 +90,7 @@ func ParseNeeds(words []string) ([]Service, error) {
 	services := []Service{}
 	for _, word := range words {
 		if word = strings.ToLower(strings.TrimSpace(word)); word != "none" {
-			s, err := ServiceNamed(word)
+			s, err := ServiceNamed(strings.TrimPrefix(word, "local-")) // as the summary names a server for localhost
 			if err != nil {
 				return nil, fmt.Errorf("%w, or none", err)
 			}

@@ -122,7 +122,7 @@ func (d *Description) schemaStages() []Stage {
 		WriteFile("load.sh",
 			"sql() { "+call+"; }",
 			`tables=$(echo "`+tables+`" | sql) && [ "$tables" ] || exit 1`,
-			`[ "$tables" = 0 ] || exit 0`,
+			`[ "$tables" = 0 ] || { echo "nothing is loaded, because the database has tables"; exit 0; }`,
 			`sed -E -e "1s/^\xEF\xBB\xBF//; `+edits+`" \`,
 			`  -e "/^\s*(`+own+`)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
 			`  schema.sql | sql 2>errors >/dev/null && ! grep -q ERROR errors || { grep -i error errors; exit 1; }`),

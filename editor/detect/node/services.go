@@ -18,7 +18,7 @@ var drivers = []struct {
 	{detect.PostgreSQL, []string{"pg", "postgres", "pg-promise", "pg-boss", "slonik", "@mikro-orm/postgresql"}},
 	{detect.MariaDB, []string{"mysql2", "mysql", "mariadb", "@mikro-orm/mysql"}},
 	{detect.MongoDB, []string{"mongoose", "mongodb", "connect-mongo", "monk", "mongojs"}},
-	{detect.Redis, []string{"redis", "ioredis", "@redis/client", "bullmq", "bull", "bee-queue", "connect-redis"}},
+	{detect.Redis, []string{"redis", "ioredis", "@redis/client", "bullmq", "bull", "bee-queue", "connect-redis", "koa-redis"}},
 	{detect.Memcached, []string{"memjs", "memcached"}},
 	{detect.RabbitMQ, []string{"amqplib", "amqp-connection-manager", "rabbitmq-client"}},
 }

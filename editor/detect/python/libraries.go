@@ -71,9 +71,10 @@ func (p *project) addMissing() {
 			p.Note(detect.Place{File: p.Manifest}, "%s is added, because it serves the program; list it to fix its version", server)
 		}
 	}
-	// Since Python 3.12 nothing brings pkg_resources, and setuptools 82 has dropped it.
-	l := p.library("gunicorn")
-	if !p.uses("setuptools") && (l != nil && before(l.pin, "20.1") || len(p.Search(resourcesImport, ".py")) > 0) {
+	// Since Python 3.12 nothing brings pkg_resources, and setuptools 82 has dropped it. Old Flask finds its plug-ins with it.
+	older := func(name, release string) bool { l := p.library(name); return l != nil && before(l.pin, release) }
+	plugins := older("flask", "2.1") && p.uses("flask-migrate")
+	if !p.uses("setuptools") && (older("gunicorn", "20.1") || plugins || len(p.Search(resourcesImport, ".py")) > 0) {
 		p.added = append(p.added, "setuptools<81")
 	}
 	// These releases of Flask allow later libraries than they can use (Flask issues 4455, 4494 and 5279).

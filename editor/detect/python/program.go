@@ -90,6 +90,7 @@ var frameworks = map[string]struct {
 }{
 	"Flask": {"Flask", false}, "Bottle": {"Bottle", false}, "FastAPI": {"FastAPI", true}, "Starlette": {"Starlette", true},
 	"Litestar": {"Litestar", true}, "Quart": {"Quart", true}, "FastHTML": {"FastHTML", true}, "fast_app": {"FastHTML", true},
+	"FlaskAPI": {"Flask", false}, "APIFlask": {"Flask", false},
 }
 
 var (

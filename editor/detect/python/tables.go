@@ -25,6 +25,9 @@ func (p *project) findTables(file, object, creator string) {
 	}
 	switch code := p.Text(file) + p.Text(creator); {
 	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
+		if !strings.Contains(code, "Migrate") && strings.Contains(p.Code("manage.py"), "Migrate(app") { // only that registers it
+			app = "manage.py"
+		}
 		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", app)
 	case p.uses("alembic") && p.Has("alembic.ini"):
 		p.d.Release = "alembic upgrade head"
