@@ -316,19 +316,24 @@ func TestFailedUpdateIsRestarted(t *testing.T) {
 	})
 }
 
+// balancedShop returns a story with a server, and a balancer that has an update recipe.
+func balancedShop(t *testing.T, update string) story {
+	return shop(t, fixture.Files{
+		fixture.Graph: `
+			VM { installer: target; children: Web, Balancer; }
+			Web { installer: script; exports: port = 1; }
+			Balancer { installer: script; imports: Web.port (optional); }`,
+		fixture.Instances: `
+			instance of VM { name: back; instance of Web { name: web; } }
+			instance of VM { name: front; instance of Balancer { name: balancer; } }`,
+		"graph/Balancer/scripts/update.sh": sh(update),
+	})
+}
+
 // R33: the first deployment has not succeeded while a balancer still takes its servers.
 func TestStartedWaitsForUpdates(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
-		s := shop(t, fixture.Files{
-			fixture.Graph: `
-				VM { installer: target; children: Web, Balancer; }
-				Web { installer: script; exports: port = 1; }
-				Balancer { installer: script; imports: Web.port (optional); }`,
-			fixture.Instances: `
-				instance of VM { name: back; instance of Web { name: web; } }
-				instance of VM { name: front; instance of Balancer { name: balancer; } }`,
-			"graph/Balancer/scripts/update.sh": sh("echo takes it"),
-		})
+		s := balancedShop(t, "echo takes it")
 		s.Up()
 		s.Set("/back/web", lifecycle.DeployedStopped)
 		release := s.Infra.Hold(lifecycle.Update, "/front/balancer")
@@ -349,16 +354,7 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 		want    string
 	}{{time.Second, false, "1 failed"}, {2 * time.Minute, false, "1 good"}, {2 * time.Minute, true, "1 failed"}} {
 		test := func(t *testing.T) {
-			s := shop(t, fixture.Files{
-				fixture.Graph: `
-					VM { installer: target; children: Web, Balancer; }
-					Web { installer: script; exports: port = 1; }
-					Balancer { installer: script; imports: Web.port (optional); }`,
-				fixture.Instances: `
-					instance of VM { name: back; instance of Web { name: web; } }
-					instance of VM { name: front; instance of Balancer { name: balancer; } }`,
-				"graph/Balancer/scripts/update.sh": sh("exit 1"),
-			})
+			s := balancedShop(t, "exit 1")
 			s.Expect("/front/balancer")
 			s.Open()
 			start, update := s.Infra.Hold(lifecycle.Start, "/back/web"), s.Infra.Hold(lifecycle.Update, "/front/balancer")
