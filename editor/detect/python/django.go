@@ -53,8 +53,13 @@ func (p *project) findDjango() bool {
 		p.noteDefault(manage, "gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
 	}
 	p.allowHosts(search(hostsSetting))
-	if len(search(staticRoot)) > 0 && len(search(staticApp)) > 0 {
-		p.prepare = append(p.prepare, collectStatic(manage, search(demanded)))
+	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
+		call := manageInBuild(manage, search(demanded))
+		line := call + " collectstatic --noinput"
+		if !slices.ContainsFunc(roots, func(m detect.Match) bool { return commonSettings.MatchString(m.At.File) }) {
+			line = "if " + call + " diffsettings | grep ^STATIC_ROOT; then " + line + "; fi"
+		}
+		p.prepare = append(p.prepare, line)
 	}
 	if media := search(mediaRoot); len(media) > 0 && media[0].Groups[1] != "static" { // a volume would hide its changes
 		p.d.Data = append(p.d.Data, path.Join(dir, media[0].Groups[1])+"/")
@@ -64,6 +69,9 @@ func (p *project) findDjango() bool {
 	}
 	return true
 }
+
+// commonSettings matches the files of settings that apply everywhere, and not only in production.
+var commonSettings = regexp.MustCompile(`(^|/)(settings|base|common)\.py$`)
 
 var sqliteEngine = regexp.MustCompile(`db\.sqlite3`)
 
@@ -107,9 +115,9 @@ func (p *project) noteDefault(file, text string) {
 var demanded = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:\.\w+)?\(|\bconfig\()` +
 	`["']([A-Z]\w*)["'](?:, *cast=\w+)?[\])]`)
 
-// collectStatic returns the line that runs collectstatic in the build, with throwaway values for the variables that the
+// manageInBuild returns the command that runs manage.py in the build, with throwaway values for the variables that the
 // settings demand.
-func collectStatic(manage string, reads []detect.Match) string {
+func manageInBuild(manage string, reads []detect.Match) string {
 	var variables []string
 	for _, m := range reads {
 		name, value := m.Groups[1], "1" // it is a text, a number, a boolean and a list
@@ -125,5 +133,5 @@ func collectStatic(manage string, reads []detect.Match) string {
 		variables = append(variables, name+"="+value)
 	}
 	slices.Sort(variables)
-	return strings.Join(append(slices.Compact(variables), detect.Line("python %s collectstatic --noinput", manage)), " ")
+	return strings.Join(append(slices.Compact(variables), detect.Line("python %s", manage)), " ")
 }
