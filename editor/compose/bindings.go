@@ -124,7 +124,7 @@ func isCompanion(image string) bool {
 }
 
 // bindServices gives the program its services: those of the Compose file, images, or packages.
-func (c *conversion) bindServices(like *types.ServiceConfig) {
+func (c *conversion) bindServices(like *types.ServiceConfig) error {
 	p := c.program
 	for _, need := range p.Needs {
 		b := Binding{Need: need}
@@ -150,6 +150,11 @@ func (c *conversion) bindServices(like *types.ServiceConfig) {
 			like.Environment[name] = new(value(variables[name]))
 		}
 		if need.Schema != "" {
+			text, err := need.SchemaDockerfile()
+			if err != nil {
+				return err
+			}
+			c.file(schemaFile, text)
 			p.schema = &process{name: detect.SchemaProcess, loads: need.Schema, variables: types.MappingWithEquals{}}
 			for name, text := range need.Service.SchemaVariables() { // any order: each has its own name
 				p.schema.variables[name] = new(value(text))
@@ -157,6 +162,7 @@ func (c *conversion) bindServices(like *types.ServiceConfig) {
 		}
 		c.app.Bindings = append(c.app.Bindings, b)
 	}
+	return nil
 }
 
 // served returns the function that fills the placeholders of a binding with the settings of a server.

@@ -29,6 +29,9 @@ type Program struct {
 // generatedFile is the name of a generated Dockerfile in the model.
 const generatedFile = "Dockerfile"
 
+// schemaFile is that of the job that creates the tables.
+const schemaFile = generatedFile + "." + detect.SchemaProcess
+
 // program is a Program in a conversion.
 type program struct {
 	Program
@@ -95,7 +98,9 @@ func (c *conversion) addProgram(described Program) error {
 	like.Build = &types.BuildConfig{Context: c.dir, Dockerfile: literal(relative(c.dir, file))}
 	like.Environment, like.DependsOn = types.MappingWithEquals{}, types.DependsOnConfig{}
 	c.setVariables(&like)
-	c.bindServices(&like)
+	if err := c.bindServices(&like); err != nil {
+		return err
+	}
 	c.app.Data = p.Data
 	for _, v := range p.Volumes() {
 		like.Volumes = append(like.Volumes, types.ServiceVolumeConfig{
@@ -212,8 +217,8 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 		}
 		switch {
 		case next.loads != "":
-			s.Build = new(*s.Build)
-			s.Build.Target, s.Environment, s.EnvFiles, s.Volumes = detect.SchemaProcess, next.variables, nil, nil
+			s.Build = &types.BuildConfig{Context: c.dir, Dockerfile: literal(relative(c.dir, filepath.Join(c.source.Model, schemaFile)))}
+			s.Environment, s.EnvFiles, s.Volumes = next.variables, nil, nil
 			s.Restart, release, p.commands[s.Name] = "", s.Name, "load "+next.loads+" if there are no tables"
 		case next.name == detect.WebProcess && p.isGenerated():
 			port := strconv.Itoa(int(p.Port))

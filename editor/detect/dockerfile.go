@@ -202,8 +202,15 @@ func Command(line string) []string {
 
 // Dockerfile returns the text of the Dockerfile.
 func (d *Description) Dockerfile() (string, error) {
-	lines := []string{"# " + strings.Join(d.Summary, ", ") + ". Written by roboconf, which keeps your edits."}
-	for _, s := range append(d.schemaStages(), d.Stages...) {
+	return dockerfileOf(strings.Join(d.Summary, ", "), d.Stages, d.keepData(), instruction("LABEL %s=true", image.LabelKeepFiles),
+		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
+		If(d.Start != "", instruction("CMD %s", array(Command(d.Start)))))
+}
+
+// dockerfileOf returns the text of some stages, with more steps at its end.
+func dockerfileOf(title string, stages []Stage, last ...Step) (string, error) {
+	lines := []string{"# " + title + ". Written by roboconf, which keeps your edits."}
+	for _, s := range stages {
 		if lines = append(lines, ""); s.Fallback != nil {
 			lines = append(lines, strings.TrimSpace("# fallback: "+strings.Join(s.Fallback, " ")))
 		}
@@ -212,9 +219,7 @@ func (d *Description) Dockerfile() (string, error) {
 		}
 		lines = append(lines, Steps(s.Steps...).lines...)
 	}
-	lines = append(lines, Steps(d.keepData(), instruction("LABEL %s=true", image.LabelKeepFiles),
-		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
-		If(d.Start != "", instruction("CMD %s", array(Command(d.Start))))).lines...)
+	lines = append(lines, Steps(last...).lines...)
 	for _, line := range lines {
 		if strings.ContainsFunc(line, unicode.IsControl) {
 			return "", fmt.Errorf("a name in the project has a line break or a control character, "+

@@ -4,7 +4,6 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strings"
 )
 
 // settleRelease keeps the migration that a language found only if the user runs none, and only for a database of the
@@ -44,7 +43,7 @@ func (d *Description) setupOnce() string {
 	return line + " || " + d.Setup
 }
 
-// SchemaProcess is the job that loads Need.Schema, and its stage in the Dockerfile.
+// SchemaProcess is the job that loads Need.Schema.
 const SchemaProcess = "schema"
 
 var (
@@ -93,40 +92,63 @@ func (s Service) SchemaVariables() map[string]string {
 		}
 	}
 	return map[string]string{
-		"MYSQL_HOST": "{host}", "MYSQL_TCP_PORT": "{port}", "MYSQL_USER": "{user}", "MYSQL_PWD": "{password}", "MYSQL_DATABASE": "{database}",
+		"MYSQL_HOST": "{host}", "MYSQL_TCP_PORT": "{port}", "MYSQL_USER": "{user}", "MYSQL_PWD": "{password}",
+		"MYSQL_DATABASE": "{database}",
 	}
 }
 
-// schemaStages returns the stage of SchemaProcess, if there is one. Such files often drop their tables first, so it only
-// loads into a database without any. Like the clients by hand it goes on after an error, but then it fails.
-func (d *Description) schemaStages() []Stage {
-	at := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Schema != "" })
-	if at < 0 {
-		return nil
+// sqlClient says how a shell loads a file into a database.
+type sqlClient struct {
+	debian, command string
+	// tables is the query for the number of tables.
+	tables string
+	// edits is a script of sed for what dumps have, and this server or account does not accept.
+	edits string
+	// undo is a line that removes what a failed file has created; "" if that is one transaction.
+	undo string
+}
+
+const ownTables = " FROM information_schema.tables WHERE table_schema = database()"
+
+var sqlClients = map[Service]sqlClient{
+	PostgreSQL: {
+		debian: "postgresql-client", command: "psql -qtA --single-transaction -v ON_ERROR_STOP=1 -f -",
+		tables: "SELECT count(*) FROM pg_stat_user_tables", edits: `/^.c(onnect)? |^SET transaction_timeout/d`,
+	},
+	MariaDB: {
+		debian: "mariadb-client-core", command: `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`,
+		tables: "SELECT count(*)" + ownTables,
+		edits: `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
+			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`,
+		undo: `echo "SELECT table_type, table_name` + ownTables + `" | sql | ` +
+			`sed -E "s/^(BASE )?(.*)\t(.*)/SET foreign_key_checks = 0; DROP \2 \x60\3\x60;/" | sql`,
+	},
+}
+
+// leftOut matches the statements about databases and accounts, which exist already, and about tables that do not.
+const leftOut = `(create|drop|alter)\s+(database|user|role)\s|drop table |use\s+\S+\s*;|` +
+	`grant .* on .* to |flush privileges|alter .* owner to `
+
+// SchemaDockerfile returns the Dockerfile of SchemaProcess. It only loads into a database without tables, so a
+// failure must leave none.
+func (n Need) SchemaDockerfile() (string, error) {
+	c := sqlClients[n.Service]
+	script := []string{
+		"sql() { " + c.command + "; }",
+		`tables=$(echo "` + c.tables + `" | sql) || exit`,
+		`[ "$tables" = 0 ] || { echo "nothing is loaded, because the database has tables"; exit 0; }`,
+		`sed -E -e "1s/^\xEF\xBB\xBF//; ` + c.edits + `" \`,
+		`  -e "/^\s*(` + leftOut + `)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
+		`  schema.sql | sql >/dev/null && exit`,
 	}
-	client, call := "postgresql-client", "psql -qtA"
-	tables := "SELECT count(*) FROM pg_stat_user_tables"
-	edits := `/^.c(onnect)? /d`
-	if d.Needs[at].Service == MariaDB {
-		client, call = "mariadb-client-core", `mariadb -fN --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`
-		tables = "SELECT count(*) FROM information_schema.tables WHERE table_schema = database()"
-		// Dumps of MySQL have a collation of its own, and the tools that write them put the database before each table.
-		edits = `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
-			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`
+	if c.undo != "" {
+		script = append(script, c.undo, "exit 1")
 	}
-	const own = `(create|drop|alter)\s+(database|user|role)\s|use\s+\S+\s*;|` +
-		`grant .* on .* to |flush privileges|alter .* owner to `
-	return []Stage{{From: "debian:bookworm-slim", Name: SchemaProcess, Fallback: []string{}, Steps: []Step{
-		Apt(client), AsAppUser(),
-		Comment("This fills a database that has no tables. Statements about databases and accounts are left out."),
-		WriteFile("load.sh",
-			"sql() { "+call+"; }",
-			`tables=$(echo "`+tables+`" | sql) && [ "$tables" ] || exit 1`,
-			`[ "$tables" = 0 ] || { echo "nothing is loaded, because the database has tables"; exit 0; }`,
-			`sed -E -e "1s/^\xEF\xBB\xBF//; `+edits+`" \`,
-			`  -e "/^\s*(`+own+`)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
-			`  schema.sql | sql 2>errors >/dev/null && ! grep -q ERROR errors || { grep -i error errors; exit 1; }`),
-		Copy(d.Needs[at].Schema, "schema.sql"),
-		instruction("CMD %s", array(strings.Fields("sh load.sh"))),
-	}}}
+	const title = "This fills a database that has no tables"
+	return dockerfileOf(title, []Stage{{From: "debian:bookworm-slim", Fallback: []string{}, Steps: []Step{
+		Apt(c.debian), AsAppUser(),
+		Comment("Statements about databases and accounts are left out."),
+		WriteFile("load.sh", script...), Copy(n.Schema, "schema.sql"),
+		instruction("CMD %s", array([]string{"sh", "load.sh"})),
+	}}})
 }

@@ -112,6 +112,10 @@ func describe(languages []detect.Language, archive *txtar.Archive, save func(str
 		if n.Local != nil && n.Local.At.File != "" {
 			rest += fmt.Sprintf("%s: on localhost\n", n.Local.At)
 		}
+		if n.Schema != "" {
+			text, err := n.SchemaDockerfile()
+			rest += fmt.Sprintln(text+"error:", err)
+		}
 		if n.Local != nil && n.Local.Legacy {
 			rest += "an old server\n"
 		}
