@@ -53,10 +53,14 @@ func (p *Project) findLocalServers(d *Description) {
 			d.Needs[n].Local = &before
 			continue
 		}
-		l := p.findLocal(need.Service)
+		var l *Local
+		urls := d.urlVariables(p, need.Service)
+		if !slices.ContainsFunc(urls, p.reads) {
+			l = p.findLocal(need.Service)
+		}
 		// A constant for the fixed address often has the name of a variable.
-		if l != nil && slices.ContainsFunc(d.urlVariables(p, need.Service), func(name string) bool {
-			return p.reads(name) || p.mentions(name) && !strings.Contains(p.LineAt(l.At), name)
+		if l != nil && slices.ContainsFunc(urls, func(name string) bool {
+			return p.mentions(name) && !strings.Contains(p.LineAt(l.At), name)
 		}) {
 			l = nil
 		}

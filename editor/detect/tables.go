@@ -65,15 +65,13 @@ func (p *Project) findSchema(s Service) string {
 	files := slices.DeleteFunc(p.Glob("*.sql", "*/*.sql", "*/*/*.sql"), func(name string) bool {
 		return notSchema.MatchString(name) || !createTable.MatchString(p.Code(name)) || foreignSyntax[s].MatchString(p.Code(name))
 	})
-	if len(p.Search(makesTables, append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"},
-		sourceSuffixes...)...)) > 0 {
+	readme := p.First("README.md", "Readme.md", "readme.md", "README.rst", "README.txt", "README")
+	byHand := createTable.FindString(p.Code(readme))
+	code := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
+	if len(files) == 0 && byHand == "" || len(p.Search(makesTables, code...)) > 0 {
 		return ""
 	} else if len(files) == 0 {
-		for _, name := range p.Glob("[Rr][Ee][Aa][Dd][Mm][Ee]*") {
-			if found := createTable.FindString(p.Code(name)); found != "" {
-				p.Warn(p.Find(name, found), "nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
-			}
-		}
+		p.Warn(p.Find(readme, byHand), "nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
 		return ""
 	}
 	at := slices.IndexFunc(files, func(name string) bool { return path.Base(name) == "schema.sql" })
