@@ -73,6 +73,9 @@ func citedRules(t *testing.T) map[string]string {
 		}
 		name, err := filepath.Rel(root, path)
 		for i, line := range strings.Split(string(text), "\n") {
+			if !strings.Contains(line, "-") { // the pattern is slow on all lines of the tree
+				continue
+			}
 			for _, number := range ruleNumber.FindAllString(line, -1) {
 				if cited[number] == "" {
 					cited[number] = place(filepath.ToSlash(name), i)
