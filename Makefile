@@ -28,7 +28,7 @@ FUZZTIME ?= 20s
 # the network of this host, so it must not meet Podman in e2e/deployment.
 E2E := ./e2e/cli ./e2e/swarm ./e2e/...
 # SAMPLED are the packages in which -short selects a fixed sample of the cases.
-SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l -e 'testing\.Short()' -e 'seed\.Sample' -e 'targettest\.Run' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
+SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l -e 'testing\.Short()' -e 'seed\.Sample' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.
 DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/targetkeys ./runtime/api ./simulator/scenario ./tui
 # CATALOGUE has the table of findings, which the documents are made from.

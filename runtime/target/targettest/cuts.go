@@ -34,8 +34,8 @@ func cuts(b *bench) {
 	}{{OpCreate, target.Up}, {OpCreate, target.Gone}, {OpAdvance, target.Up}, {OpAdvance, target.Gone}, {OpDestroy, target.Gone}} {
 		b.Run(fmt.Sprintf("%s, then %s", c.op, c.goal), func(t *testing.T) {
 			in := &bench{T: t, Fixture: b.Fixture}
-			for n := 0; ; n += cutStride() {
-				if n >= tooManySteps {
+			for n := 0; ; n++ {
+				if n == tooManySteps {
 					t.Fatalf("%s has more than %d steps", c.op, tooManySteps)
 				}
 				if !in.cut(n, c.op, c.goal) {
@@ -44,14 +44,6 @@ func cuts(b *bench) {
 			}
 		})
 	}
-}
-
-// cutStride returns the number of steps from one kill to the next: 1, or more with -short.
-func cutStride() int {
-	if testing.Short() {
-		return 3
-	}
-	return 1
 }
 
 // cut reports whether the process died before the operation ended.
