@@ -17,7 +17,7 @@ func (p *Project) settleRelease(d *Description, hasDriver bool) {
 		p.Note(Place{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
 			"for one, write into a Procfile: release: %s", d.Release)
 		d.Release = ""
-	case d.Release == "" && d.Setup != "" && inFiles && len(d.Needs) == 0 && slices.ContainsFunc(d.Data, hasSQLite.MatchString):
+	case d.Release == "" && d.Setup != "" && inFiles && len(d.Needs) == 0 && p.keepsPlainSQLite(d):
 		d.Release = d.setupOnce()
 	case d.Release == "" && !migration.MatchString(d.Start):
 		for n, need := range d.Needs {
@@ -32,6 +32,11 @@ var (
 	migration = regexp.MustCompile(`migrate|upgrade|db:prepare`)
 	hasSQLite = regexp.MustCompile(`\.(db|sqlite3?)$|^instance/$`)
 )
+
+// keepsPlainSQLite reports whether a volume will have a file that setupOnce recognises. An encrypted one has no header.
+func (p *Project) keepsPlainSQLite(d *Description) bool {
+	return slices.ContainsFunc(d.Data, hasSQLite.MatchString) && p.codeHas("sqlite") && !p.codeHas("cipher")
+}
 
 // setupOnce returns a line that runs Setup while no volume has a database, whatever its name (SQLite, "Database File
 // Format", 1.3.1).

@@ -37,8 +37,14 @@ func TestSetupOnlyRunsForSQLite(t *testing.T) {
 		{Description{Data: []string{"a.json"}}, false, ""},
 	} {
 		c.d.Setup = "setup"
-		if projectOf().settleRelease(&c.d, c.hasDriver); c.d.Release != c.want {
+		if projectOf("a.py", "import sqlite3").settleRelease(&c.d, c.hasDriver); c.d.Release != c.want {
 			t.Errorf("%+v: want the release %q", c, c.want)
+		}
+	}
+	for _, code := range []string{"import shelve", "from sqlcipher3 import dbapi2 as sqlite"} {
+		d := &Description{Data: []string{"a.db"}, Setup: "setup"}
+		if projectOf("a.py", code).settleRelease(d, false); d.Release != "" {
+			t.Errorf("with %s the release is %q", code, d.Release)
 		}
 	}
 }
