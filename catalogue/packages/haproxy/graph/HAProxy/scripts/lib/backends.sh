@@ -7,24 +7,34 @@ require request_timeout '[0-9]+(ms|s|m|h)' 'a time such as 60s'
 require buffer_size '[1-9][0-9]{4,7}' 'a number of bytes such as 65536'
 [[ $port != "$metrics_port" ]] || fail "port sets both ports of $ROBOCONF_INSTANCE_PATH: write HAProxy.port instead"
 
-# add_backend PATH ADDRESS WEIGHT HEALTH HOST... prints the check of an instance, and adds it to the servers of its hosts.
-# It has a section for its check, because each instance has its own health.
-add_backend() {
-	local name=${1#/} address=$2 weight=$3 health=$4 host good='[23]..'
-	name=${name//[^A-Za-z0-9_.-]/_}:$((count++))
-	if [[ $health == / ]]; then good='[234]..'; fi # many applications have no page there
+# print_check NAME ADDRESS HEALTH HOST prints a section for the check of an instance, because each has its own health.
+print_check() {
+	local good='[23]..'
+	if [[ $3 == / ]]; then good='[234]..'; fi # many applications have no page there
 	cat <<-END
-		backend check:$name
+		backend check:$1
 		  option httpchk
-		  http-check send meth GET uri '$health' ver HTTP/1.1 hdr Host ${5/\*/localhost}
+		  http-check send meth GET uri '$3' ver HTTP/1.1 hdr Host ${4/\*/localhost}
 		  http-check expect rstatus $good
 		  # Reads the body too. Otherwise HAProxy resets the connection, which servers log as an error.
 		  http-check expect ! string roboconf-matches-no-page
-		  server $name $address check inter 2s fall 2 rise 1
+		  server $1 $2 check inter 2s fall 2 rise 1
 	END
+}
+
+# add_backend PATH ADDRESS WEIGHT HEALTH HOST... adds an instance to the servers of its hosts. Checks only choose among
+# instances: if all fail, they get the requests as backups, since they may be slow, or have recovered since.
+add_backend() {
+	local name=${1#/} host lines
+	name=${name//[^A-Za-z0-9_.-]/_}:$((count++))
+	lines="  server $name $2 weight $3"
+	if ((http_backend_size > 1)); then
+		print_check "$name" "$2" "$4" "$5"
+		lines+=" track check:$name/$name"$'\n'"  server $name:backup $2 weight $3 backup"
+	fi
 	for host in "${@:5}"; do
 		if [[ $host == '*' ]]; then host=_any; else host=host:$host; fi
-		servers[$host]+="  server $name $address weight $weight track check:$name/$name"$'\n'
+		servers[$host]+=$lines$'\n'
 	done
 }
 

@@ -29,3 +29,8 @@ read -r -t 5 got <&3
 got=$(get "http://$metrics_0_ip:$metrics_0_port$metrics_0_path")
 grep -q '^haproxy_backend_http_requests_total{proxy="host:shop.example"} [1-9]' <<<"$got" ||
 	fail 'the metrics count no request for shop.example'
+
+# The last backend of a name gets requests although its check fails.
+is_down() { grep -q '^haproxy_server_status{proxy="host:shop.example".*state="DOWN"} 1' <<<"$(get "$1")"; }
+wait_for 30 is_down "http://$metrics_0_ip:$metrics_0_port$metrics_0_path"
+shares shop.example '8 shop'
