@@ -49,6 +49,9 @@ type Policy struct {
 // OutlivesImports reports whether the mandatory imports of an instance only order its start.
 func (p Policy) OutlivesImports() bool { return p.Image || p.KeepRunning }
 
+// KeyReadyTimeout is the key of recipe.properties that limits one check of a service. Agents read it at each check.
+const KeyReadyTimeout = "timeout.ready"
+
 // The keys of recipe.properties that say how a service is stopped, and the values of the second. Agents read them at
 // each stop.
 const (

@@ -60,7 +60,7 @@ var RecipeKeys = []string{
 	KeyRun, KeyReady, KeyReload, KeyPackages, KeyUser, KeySource, KeySourceFiles, KeySync,
 	KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost, KeyOnMissing, model.KeyStopSignal, model.KeyStopOrder,
 	KeyTimeout + "start", KeyTimeout + "deploy", KeyTimeout + "update", KeyTimeout + "stop", KeyTimeout + "undeploy",
-	KeyTimeout + "initialize", KeyDrain,
+	KeyTimeout + "initialize", KeyDrain, model.KeyReadyTimeout,
 }
 
 // RecipeKeysOf returns the RecipeKeys of an image or of another recipe. An image stops as image.Keys say.

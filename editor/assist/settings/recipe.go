@@ -56,6 +56,10 @@ func describedKeys() map[string]key {
 			value: "${1:90s}", fallback: "60s",
 			does: "How long a stop waits until the importers have dropped the instance. With `0` it does not wait.",
 		},
+		model.KeyReadyTimeout: {
+			value: "${1:20s}", fallback: "5s",
+			does: "How long one check of `ready` may take. Three failures in a row withdraw the instance.",
+		},
 		load.KeyRestart: {
 			value: "${1:" + usual + "}", fallback: usual,
 			values: []string{load.RestartNo, load.RestartOnFailure, usual},

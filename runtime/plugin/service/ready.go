@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
+	"github.com/roboconf/workbench/runtime/plugin/settings"
 	"github.com/roboconf/workbench/runtime/probe"
 	"github.com/roboconf/workbench/runtime/probe/handler"
 )
@@ -207,7 +209,7 @@ func (want command) exec(ctx context.Context, line string) error {
 }
 
 func connect(ctx context.Context, at netip.AddrPort) error {
-	m, err := measureOnce(ctx, "tcp", at.String(), "connects", handler.Instance{})
+	m, err := measureOnce(ctx, "tcp", at.String(), "connects", checkTimeout, handler.Instance{})
 	if err == nil && m.Float() == 0 {
 		err = errors.New(reason(m.Info))
 	}
@@ -222,19 +224,20 @@ func reason(text string) string {
 // measure runs the handler of a probe like a program of the service.
 func (want command) measure(ctx context.Context, kind, source, name string) (probe.Measurement, error) {
 	v := &want.call.View
-	return measureOnce(ctx, kind, source, name, handler.Instance{
+	most, _ := model.ParseDuration(settings.Value(want.call.Dir, model.KeyReadyTimeout)) // check reports a wrong one
+	return measureOnce(ctx, kind, source, name, cmp.Or(most, checkTimeout), handler.Instance{
 		Path: v.Path, Component: v.Component, Dir: want.Dir, Environ: want.Env, RunAs: want.RunAs, Direct: true,
 	})
 }
 
-func measureOnce(ctx context.Context, kind, source, name string, on handler.Instance) (probe.Measurement, error) {
-	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+func measureOnce(ctx context.Context, kind, source, name string, most time.Duration, on handler.Instance) (probe.Measurement, error) {
+	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
-	c := measure.Check{Handler: kind, Measure: measure.Measure{Source: source, Timeout: checkTimeout}}
+	c := measure.Check{Handler: kind, Measure: measure.Measure{Source: source, Timeout: most}}
 	c.Name = name
 	all, err := handler.New(probe.Check{Check: c}, on)(ctx)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = fmt.Errorf("no answer within %v", checkTimeout)
+		err = fmt.Errorf("no answer within %v", most)
 	}
 	if err != nil {
 		return probe.Measurement{}, err

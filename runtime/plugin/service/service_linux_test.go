@@ -248,6 +248,16 @@ func TestFailedCheckTellsItsLastLine(t *testing.T) {
 	}
 }
 
+func TestRecipeLimitsItsCheck(t *testing.T) {
+	check := model.Ready{Kind: model.ReadyExec, Arg: "sleep 600"}
+	m := newMachine(t, model.Policy{Run: "sleep 600", Ready: check},
+		map[string]string{"recipe.properties": "timeout.ready = 20ms\ntimeout.start = 10ms\n"})
+	m.run(lifecycle.Start)
+	if c := m.next(agent.ServiceUnready); !strings.HasSuffix(c.Error, "no answer within 20ms") {
+		t.Error(c.Error)
+	}
+}
+
 func TestForeignPortIsNotReady(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "sleep 999"}, map[string]string{"recipe.properties": "timeout.start = 1s"})
 	m.listen()
