@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
 func historyCommand(s streams) *cobra.Command {
@@ -90,6 +92,9 @@ func resultOf(r api.Release) string {
 // changesOf says how a release differs from the one before it.
 func changesOf(r api.Release) string {
 	const most = 2
+	if at := slices.Index(r.Changes, template.LockFile); at >= 0 { // users have no such file
+		r.Changes = slices.Replace(slices.Clone(r.Changes), at, at+1, "images or their settings")
+	}
 	switch {
 	case r.Returns != 0:
 		return fmt.Sprintf("back to release %d", r.Returns)
