@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -109,11 +110,18 @@ func serving(c *census, x *execution) (list []api.Series) {
 		}
 	}
 	for _, typ := range slices.Sorted(maps.Keys(all)) {
-		if shown[typ] {
+		if shown[typ] && (slices.Contains(c.named, typ) || !servesNobody(c.graphs[0], typ)) {
 			list = append(list, api.Series{Type: typ, Samples: all[typ]})
 		}
 	}
 	return list
+}
+
+// servesNobody reports whether a type is the machine or the job of an image. Each new image replaces those, which is no outage.
+func servesNobody(g *model.Graph, typ string) bool {
+	isImage := func(c *model.Component) bool { return g.Policy(c.Name).Image }
+	c := g.Component(typ)
+	return c != nil && (isImage(c) && g.Policy(typ).Job || g.IsMachine(c) && slices.ContainsFunc(g.Children(c), isImage))
 }
 
 // Refusal returns why a plan must not be applied; nil if it may. That is its conflict, with the cures whose simulation
