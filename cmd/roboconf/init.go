@@ -48,7 +48,7 @@ func initCommand(s streams) *cobra.Command {
 			if cmd.Flags().Changed("port") && o.Port == 0 {
 				return errors.New("--port 0: use a port from 1 to 65535")
 			}
-			for _, flag := range []string{"start", "app"} {
+			for _, flag := range []string{"start", "app", "balancer"} {
 				if cmd.Flags().Changed(flag) && strings.TrimSpace(cmd.Flag(flag).Value.String()) == "" {
 					return fmt.Errorf("--%s is empty; to forget an earlier one, use --reset", flag)
 				}
@@ -64,6 +64,8 @@ func initCommand(s streams) *cobra.Command {
 	f.StringVar(&o.Start, "start", "", "without a Dockerfile: the command that serves HTTP on $PORT")
 	f.StringVar(&o.App, "app", "", "without a Dockerfile: the one to run of several programs")
 	f.StringArrayVar(&o.Keep, "keep", nil, "without a Dockerfile: a file or folder in which the program keeps data")
+	f.StringVar(&o.Balancer, "balancer", "", "what keeps the port of the web process open during a change: haproxy, nginx, none")
+	completeWords(cmd, "balancer", "haproxy", "nginx", "none")
 	f.BoolVar(&o.Reset, "reset", false, "forget the flags of earlier runs")
 	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")
 	completeWords(cmd, "needs", "postgresql", "mariadb", "mongodb", "redis", "memcached", "rabbitmq", "none")

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/testenv"
 )
 
 const (
@@ -39,9 +40,13 @@ func newSource(t testing.TB, name string, files map[string]string) *project {
 }
 
 // generate runs init, and publishes the program at a free port.
-func (p *project) generate() string {
-	out := p.run("roboconf", "init")
-	p.replace(webRecipe, `ports = \d+:`, fmt.Sprintf("ports = %d:", p.port))
+func (p *project) generate(flags ...string) string {
+	out := p.run("roboconf", append([]string{"init"}, flags...)...)
+	if p.balanced = strings.Contains(out, "haproxy keeps the port open"); p.balanced {
+		p.replace("roboconf/instances/main.instances", `ports: \d+:`, fmt.Sprintf("ports: %d:", p.port))
+	} else {
+		p.replace(webRecipe, `ports = \d+:`, fmt.Sprintf("ports = %d:", p.port))
+	}
 	return out
 }
 
@@ -66,7 +71,11 @@ func (p *project) checkEdits(code, manifest string, pages [2]string, offline ...
 
 	p.environ = append(p.environ, offline...)
 	p.replace(code, `"one"`, `"two"`)
-	p.expect(p.up(), fmt.Sprintf("! port %d does not answer until the next /web has started", p.port))
+	if p.balanced {
+		p.withVisitor(func() { p.expect(p.up(), "no interruption", "add /web-surge") })
+	} else {
+		p.expect(p.up(), fmt.Sprintf("! port %d does not answer until the next /web has started", p.port))
+	}
 	p.expect(p.get("/"), pages[1])
 
 	original := p.read(manifest)
@@ -95,6 +104,7 @@ werkzeug==3.1.3
 // Nothing listens on port 1, so the base is the fallback.
 func TestPythonWithItsDatabase(t *testing.T) {
 	t.Parallel()
+	testenv.NoRetry(t)
 	p := newSource(t, "python", map[string]string{
 		"requirements.txt": flaskRequirements + "psycopg2-binary==2.9.10\n",
 		"schema.sql": "\uFEFFDROP DATABASE shop;\r\nCREATE DATABASE shop\r\n  OWNER ann;\r\n\\c shop\r\n" +
@@ -116,7 +126,7 @@ def index() -> str:
         return f"{VERSION} as {os.getuid()} has {sql.fetchone()[0]}"
 `,
 	})
-	p.expect(p.generate(), "postgresql, for psycopg2-binary")
+	p.expect(p.generate(), "postgresql, for psycopg2-binary", "haproxy keeps")
 	p.replace(generatedDockerfile, "FROM python:", "FROM 127.0.0.1:1/python:")
 	pages := [2]string{"^one" + notRoot + " has one$", "^two" + notRoot + " has one two$"}
 	online := slices.Clone(p.environ)
@@ -153,7 +163,7 @@ redis.once("data", () => http.createServer((_, response) => response.end(page)).
 		"compose.yaml": "services:\n  cache: {image: \"redis:7-alpine\"}\n",
 		"app.json":     `{"addons": ["heroku-redis"]}`,
 	})
-	p.generate()
+	p.generate("--balancer=none")
 	pages := [2]string{"^one" + notRoot + " 1m 0 x$", "^two" + notRoot + " 1m 1 xx$"} // what it wrote is kept
 	online := slices.Clone(p.environ)
 	out := p.checkEdits("server.js", "package.json", pages,
@@ -180,7 +190,7 @@ func TestKeptFilesOfTwoProcesses(t *testing.T) {
 		"Procfile":     "web: node server.js\nworker: node server.js\n",
 		"server.js":    `require("http").createServer((_, response) => response.end()).listen(process.env.PORT);`,
 	})
-	p.generate()
+	p.generate("--balancer=none")
 	p.up()
 	in := func(machine, script string) string {
 		return p.run("docker", "exec", "--user=app", "--workdir=/app", p.container(machine), "sh", "-c", script)
@@ -227,7 +237,7 @@ func main() {
 }
 `,
 	})
-	p.generate()
+	p.generate("--balancer=none")
 	p.replace(generatedDockerfile, `FROM golang:\S+`, "FROM "+p.hostGo())
 	pages := [2]string{"^one" + notRoot + " a\nb$", "^two" + notRoot + " a\nb$"}
 	p.checkEdits("main.go", "go.mod", pages, "GOPROXY="+noMirror)

@@ -64,9 +64,9 @@ func TestSiteOutlastsItsMigrations(t *testing.T) {
 
 	p.writeMigration("m2", "m1", "ALTER TABLE notes ADD price int")
 	p.replace("app.py", `"good"`, `"bad"`)
-	p.run("roboconf", "push", "--upgrade", staging)
+	p.withVisitor(func() { p.run("roboconf", "push", "--upgrade", staging) })
 	p.expect(p.get("/"), "^bad m2 milk$")
-	p.run("roboconf", "back", "--upgrade", staging)
+	p.withVisitor(func() { p.run("roboconf", "back", "--upgrade", staging) })
 	p.expect(p.get("/"), "^good m2 milk$")
 
 	p.writeMigration("m3", "m2", "ALTER TABLE missing ADD price int")
@@ -78,7 +78,8 @@ func TestSiteOutlastsItsMigrations(t *testing.T) {
 		`relation "missing" does not exist`, `\n2 .* good`, `\n3 .* good`, `\n4 .* (failed|paused)`)
 	p.expect(p.get("/"), "^good m2 milk$")
 
-	p.reboot("release", "web", "postgresql")
+	p.reboot("release", "web", "postgresql", "balancer")
+	wait.Until(t, "the site is back after the reboot", func() error { _, err := p.request("/"); return err })
 	p.expect(p.get("/"), "^good m2 milk$")
 	p.run("roboconf", "back", "--upgrade", staging)
 	p.expect(p.get("/"), "^good m2 milk$")

@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -23,10 +24,11 @@ import (
 
 // project is a copy of a folder of testdata, with a user who has a state of their own.
 type project struct {
-	t       testing.TB
-	dir     string
-	environ []string
-	port    int
+	t        testing.TB
+	dir      string
+	environ  []string
+	port     int
+	balanced bool // init has put a balancer in front
 }
 
 func newProject(t testing.TB, name string) *project {
@@ -154,6 +156,28 @@ func (p *project) request(path string) (string, error) {
 		err = fmt.Errorf("GET %s: %s", path, answer.Status)
 	}
 	return strings.TrimSpace(string(text)), err
+}
+
+// withVisitor makes a change while a client asks for the first page. No request may fail.
+func (p *project) withVisitor(change func()) {
+	var visitor sync.WaitGroup
+	done := make(chan struct{})
+	defer visitor.Wait()
+	defer close(done)
+	visitor.Go(func() {
+		for tick := time.Tick(50 * time.Millisecond); ; {
+			if _, err := p.request("/"); err != nil {
+				p.t.Errorf("a request failed during the change: %v", err)
+				return
+			}
+			select {
+			case <-done:
+				return
+			case <-tick:
+			}
+		}
+	})
+	change()
 }
 
 // container returns the id of the container of a machine.

@@ -43,6 +43,8 @@ type Source struct {
 	Describe func(dockerfile string) (*Program, error)
 	// Shared asks for ProgramComponent also if the program has no service.
 	Shared bool
+	// Balancer is the one for the web process of the program.
+	Balancer Balancer
 }
 
 // withFolders returns the source with absolute folders. dir is that of the first file.
@@ -78,6 +80,8 @@ type Application struct {
 	Data []string
 	// Bindings are the services of the project's own program.
 	Bindings []Binding
+	// Balancer is the package that must be added for its web process.
+	Balancer Balancer
 	// Sources are the files that were read, as notes name them.
 	Sources []string
 	// Secrets is empty.
@@ -243,6 +247,7 @@ type service struct {
 	secrets, variables         []string
 	builtAfter                 []*service
 	job                        bool // its program ends, and others wait for its success
+	backend                    bool // a balancer publishes its port
 	published, volumes, mounts []string
 	// keys are those of its recipe, and order is the order in which they were set.
 	keys  map[string]string

@@ -39,6 +39,7 @@ type program struct {
 	// processes are the names of its services, and web is the one that serves HTTP; "" for none.
 	processes []string
 	web       string
+	balanced  string            // the process behind the balancer; "" for none
 	commands  map[string]string // of the processes, if the Dockerfile is generated
 	// facets are those that all processes import, and secrets the variables that the first process generates.
 	facets, secrets []string
@@ -234,6 +235,9 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 			c.noteAt(next.at, s.Name, Changed, "", "it has no instance, because it needs a terminal")
 		}
 		c.project.Services[s.Name], p.processes = s, append(p.processes, s.Name)
+		if next.name == detect.WebProcess {
+			c.chooseBalancer(s.Name)
+		}
 	}
 }
 

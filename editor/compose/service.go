@@ -177,7 +177,7 @@ func (c *conversion) convertPorts(s *service) {
 		}
 		s.published = append(s.published, item)
 	}
-	s.set(image.KeyPorts, list(s.published))
+	c.publishPorts(s)
 	for _, exposed := range s.Expose {
 		s.port = cmp.Or(s.port, portNumber(exposed))
 	}

@@ -19,6 +19,7 @@ import (
 
 const (
 	descriptorText = "name = %s\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n"
+	machineText    = "\n%s {\n\textends: %s;\n\tchildren: %s;\n}\n"
 	targetText     = "# The machines are containers of the engine on this host.\n" +
 		"id = %s\nname = Containers\nhandler = docker\n"
 )
@@ -39,6 +40,10 @@ func (c *conversion) write() {
 		graph += "}\n"
 	}
 	for _, s := range c.services {
+		if s.backend {
+			machine, instance := c.balancerOf(s)
+			graph, instances = graph+machine, instances+instance
+		}
 		graph += s.components(shared && c.isProcess(s))
 		instances += s.instances()
 		c.file("graph/"+s.component+"/"+load.RecipeFile, c.recipe(s))
@@ -69,7 +74,10 @@ func (s *service) components(extendsProgram bool) string {
 	if extendsProgram {
 		kind = "extends: " + ProgramComponent
 	}
-	fmt.Fprintf(&b, "\n%s {\n\textends: %s;\n\tchildren: %s;\n}\n", s.machine, machineComponent, s.component)
+	if s.backend {
+		kind += ";\n\tfacets: http-backend"
+	}
+	fmt.Fprintf(&b, machineText, s.machine, machineComponent, s.component)
 	fmt.Fprintf(&b, "\n%s {\n\t%s;\n\texports: ip", s.component, kind)
 	if s.port > 0 {
 		fmt.Fprintf(&b, ", port = %d", s.port)

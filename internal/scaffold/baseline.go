@@ -32,6 +32,8 @@ type baseline struct {
 	App   string   `json:"app,omitempty"`
 	Start string   `json:"start,omitempty"`
 	Keep  []string `json:"keep,omitempty"`
+	// Balancer is chosen once, because a change closes the port for a moment.
+	Balancer compose.Balancer `json:"balancer,omitempty"`
 	// Needs are the services that the user chose; nil for those that are proposed.
 	Needs []detect.Service `json:"needs,omitzero"`
 	// Packages are those that init has added. It does not add them again.
@@ -62,6 +64,9 @@ func readBaseline(model string) (b baseline, err error) {
 			b.Needs[n], err = detect.ServiceNamed(string(name))
 		}
 	}
+	if err == nil && b.Balancer != compose.NoBalancer {
+		b.Balancer, err = compose.ParseBalancer(string(b.Balancer))
+	}
 	if err != nil || b.Format < 1 {
 		return b, fmt.Errorf("read %s: %w; restore it, or move %s away to begin again",
 			file, cmp.Or(err, errors.New("it has no format")), model)
@@ -90,6 +95,15 @@ func (b baseline) encode() string {
 func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if o.Reset {
 		b = baseline{Name: b.Name, Packages: b.Packages, Local: b.Local}
+	}
+	if b.Format == 0 {
+		b.Balancer = compose.ProposeBalancer
+	}
+	if o.Balancer != "" {
+		var err error
+		if b.Balancer, err = compose.ParseBalancer(o.Balancer); err != nil {
+			return b, fmt.Errorf("--balancer: %w", err)
+		}
 	}
 	b.Port, b.App, b.Start = cmp.Or(o.Port, b.Port), cmp.Or(o.App, b.App), cmp.Or(o.Start, b.Start)
 	b.Keep = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Keep, o.Keep))))

@@ -43,6 +43,7 @@ type lookup = func(name string) (string, bool)
 func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
 	from := compose.Source{
 		Root: root, Model: filepath.Join(root, workspace.ModelFolder), LookupEnv: env, Port: b.Port, Shared: len(b.Packages) > 0,
+		Balancer: b.Balancer,
 	}
 	names, manifest := b.From, ""
 	switch {

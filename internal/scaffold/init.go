@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/merge"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/model/packages"
@@ -29,6 +30,8 @@ type InitOptions struct {
 	// App, Start and Keep are those of detect.Choices, and Needs the words of detect.ParseNeeds.
 	App, Start  string
 	Keep, Needs []string
+	// Balancer is a word of compose.ParseBalancer.
+	Balancer string
 	// Reset forgets the choices of the last time.
 	Reset bool
 	// LookupEnv returns a variable of the shell.
@@ -47,6 +50,7 @@ type Plan struct {
 	Conflicts []string
 
 	packages []detect.Service // those to add
+	balancer compose.Balancer // the one to add
 	baseline baseline
 }
 
@@ -84,7 +88,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 		return nil, err
 	}
 	p.planPackages(old)
-	p.baseline.Name, p.baseline.Files = p.App.Name, map[string][]string{}
+	p.baseline.Name, p.baseline.Balancer, p.baseline.Files = p.App.Name, p.App.Balancer, map[string][]string{}
 	for _, f := range p.App.Files {
 		p.baseline.Files[f.Name] = strings.Split(f.Text, "\n")
 	}
@@ -97,7 +101,10 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 // check returns an error for a choice that the result does not follow.
 func (o InitOptions) check(app *compose.Application) error {
 	built := app.Language != "" || slices.ContainsFunc(app.Sources, compose.IsDockerfile)
+	balancer, _ := compose.ParseBalancer(o.Balancer) // the baseline has checked it
 	switch {
+	case balancer != compose.NoBalancer && balancer != app.Balancer:
+		return fmt.Errorf("--balancer is for a program with one HTTP port, and %s describes none", app.Sources[0])
 	case o.Port != 0 && !built:
 		return fmt.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
 	case len(o.Needs) > 0 && !built:
@@ -110,6 +117,9 @@ func (o InitOptions) check(app *compose.Application) error {
 
 // planPackages finds the packages that the program needs, and that init has not added before.
 func (p *Plan) planPackages(old baseline) {
+	if p.App.Balancer != old.Balancer {
+		p.balancer = p.App.Balancer
+	}
 	p.baseline.Local = map[detect.Service]detect.Local{}
 	for _, b := range p.App.Bindings {
 		if b.Local != nil && b.Added {
@@ -137,12 +147,15 @@ func (p *Plan) has(s detect.Service) bool {
 // Changed reports whether Apply changes an existing model.
 func (p *Plan) Changed() bool { return len(p.Changes)+len(p.packages) > 0 }
 
-// addPackages adds the servers of the program to the model in a folder, as roboconf add does.
+// addPackages adds the balancer and the servers of the program to the model in a folder, as roboconf add does.
 func (p *Plan) addPackages(ctx context.Context, dir string) error {
-	if len(p.packages) == 0 {
+	if len(p.packages) == 0 && p.balancer == compose.NoBalancer {
 		return nil
 	}
 	d, err := edit.Open(dir)
+	if err == nil && p.balancer != compose.NoBalancer {
+		err = d.Add(ctx, edit.Service{Ref: catalogue.Ref{Location: string(p.balancer)}})
+	}
 	for _, s := range p.packages {
 		if err == nil {
 			err = d.Add(ctx, edit.Service{Ref: catalogue.Ref{Location: string(s)}, For: []string{compose.ProgramComponent}})
@@ -233,7 +246,7 @@ func Outdated(ctx context.Context, model string, env lookup) string {
 	case maps.Equal(textsOf(app), b.texts()):
 		return ""
 	case app.Language != "": // its code counts too
-		return "the model no longer matches the files of the project"
+		return "the model no longer matches the files of the project, in " + strings.Join(merge.Changed(b.texts(), textsOf(app)), ", ")
 	}
 	return "the model no longer matches " + strings.Join(app.Sources, " and ")
 }

@@ -42,6 +42,9 @@ func Summary(app *compose.Application) []string {
 	for line := range strings.Lines(b.String()) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
+	if app.Balancer != compose.NoBalancer {
+		lines = append(lines, string(app.Balancer)+" keeps the port open during a change (to do without: --balancer none)")
+	}
 	lines = append(lines, bindings(app)...)
 	if len(app.Data) > 0 {
 		lines = append(lines, "kept in volumes: "+strings.Join(app.Data, ", "))

@@ -52,7 +52,7 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 	return paths
 }
 
-// busyPorts refuses the ports of images that other programs of this host have, so that nothing stops in vain.
+// busyPorts refuses the ports of a model with images that other programs of this host have, so that nothing stops in vain.
 func (f *Record) busyPorts(where platform.Provider, c Plan) (blockers []string) {
 	if replacer, is := where.(platform.Replacer); !is || !replacer.SeesFiles() || !f.runsImages() {
 		return nil
@@ -65,16 +65,15 @@ func (f *Record) busyPorts(where platform.Provider, c Plan) (blockers []string) 
 	t := c.from
 	own := slices.Concat(slices.Collect(maps.Values(heldClaims(c.Before)))...)
 	for path, i := range model.Walk(t.App.Instances) {
-		spec := t.Images[i.Component]
-		if spec == nil {
-			continue
+		properties, place := i.Data, i.File
+		if spec := t.Images[i.Component]; spec != nil {
+			properties, place = t.Lock.Components[i.Component].Properties, fmt.Sprint(spec.File, ":", spec.Lines[image.KeyPorts])
 		}
-		for _, claim := range platform.Without(platform.Claims(t.Lock.Components[i.Component].Properties), own) {
+		for _, claim := range platform.Without(platform.Claims(properties), own) {
 			if claim.Protocol == "tcp" && isBusy(claim.Port) {
 				own = append(own, claim)
 				blockers = append(blockers, fmt.Sprintf("port %d of this host is in use, so %s cannot get it; "+
-					"stop the program that uses it, or publish another port in %s:%d",
-					claim.Port.Port(), path, spec.File, spec.Lines[image.KeyPorts]))
+					"stop the program that uses it, or publish another port in %s", claim.Port.Port(), path, place))
 			}
 		}
 	}

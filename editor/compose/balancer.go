@@ -1,0 +1,81 @@
+package compose
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// Balancer names the package that publishes the port of the web process, so that a successor can start beside it.
+type Balancer string
+
+// The balancers. ProposeBalancer is HAProxy for a program that is known to speak HTTP, and that can run twice.
+const (
+	NoBalancer      Balancer = ""
+	ProposeBalancer Balancer = "propose"
+	HAProxy         Balancer = "haproxy"
+	Nginx           Balancer = "nginx"
+)
+
+// balancerComponents has the component of each package. Both listen on port 80.
+var balancerComponents = map[Balancer]string{HAProxy: "HAProxy", Nginx: "Nginx"}
+
+// ParseBalancer returns the balancer that a user names.
+func ParseBalancer(name string) (Balancer, error) {
+	if b := Balancer(strings.ToLower(name)); balancerComponents[b] != "" {
+		return b, nil
+	} else if b != "none" {
+		return "", fmt.Errorf("there is no balancer %q; choose %s, %s or none", name, HAProxy, Nginx)
+	}
+	return NoBalancer, nil
+}
+
+// chooseBalancer decides whether the web process of a program, which has that name, gets a balancer.
+func (c *conversion) chooseBalancer(web string) {
+	s, b := c.project.Services[web], c.source.Balancer
+	if b == ProposeBalancer {
+		if b = HAProxy; !c.program.isGenerated() || len(s.Volumes) > 0 {
+			return
+		}
+	}
+	if b != NoBalancer && len(s.Ports) == 1 && s.Ports[0].Protocol == "" {
+		c.app.Balancer, c.program.balanced = b, web
+	}
+}
+
+// publishPorts sets the key by which clients reach a service.
+func (c *conversion) publishPorts(s *service) {
+	if s.backend = c.program != nil && c.program.balanced == s.Name; s.backend {
+		s.put(image.KeyWeb, strconv.Itoa(s.port))
+	} else {
+		s.set(image.KeyPorts, list(s.published))
+	}
+}
+
+// The time limit is long, because a program in development may wait at a breakpoint.
+const balancerInstance = `
+# It keeps the port open while the web process is replaced.
+instance of %s {
+	name: %s;
+	data.machine.ports: %s:80;
+
+	instance of %s {
+		name: %s;
+		request_timeout: 1h;
+	}
+}
+`
+
+// balancerOf returns the definitions of the balancer in front of a service.
+func (c *conversion) balancerOf(web *service) (graph, instances string) {
+	isTaken := func(name string) bool {
+		return slices.ContainsFunc(c.services, func(s *service) bool { return name == s.instance || name == s.machine || name == s.component })
+	}
+	machine, component := model.FreeName("BalancerMachine", isTaken), balancerComponents[c.app.Balancer]
+	return fmt.Sprintf(machineText, machine, machineComponent, component),
+		fmt.Sprintf(balancerInstance, machine, model.FreeName("balancer", isTaken), web.Ports[0].Published, component, c.app.Balancer)
+}
