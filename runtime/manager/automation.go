@@ -62,6 +62,7 @@ type scripts struct {
 	checks     map[string][]measure.Check // by component
 	conditions []condition                // for which rules wait
 
+	lines      []rollout.Line // of the rollout file
 	invariants []rollout.Line // see standingInvariants
 }
 
@@ -104,7 +105,7 @@ func parseScripts(list []model.Script) *scripts {
 			p.rules = append(p.rules, p.compile(f.Rule, every))
 		}
 	}
-	p.jobs, p.invariants = job.Of(list), standingInvariants(list)
+	p.jobs, p.lines, p.invariants = job.Of(list), rollout.Of(list), standingInvariants(list)
 	slices.Sort(p.names)
 	p.probes = probeChecks(p.checks)
 	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })

@@ -120,10 +120,9 @@ func (m *Manager) askRestart(a *app, i int32, phase turnPhase, step message.Rest
 // replicas counts the instances of a component.
 type replicas struct {
 	all, serving int
-	turns        int  // that have begun
-	returning    int  // do not serve for another reason that ends by itself
-	least        int  // must serve
-	cyclic       bool // see importsItself
+	turns        int // that have begun
+	returning    int // do not serve for another reason that ends by itself
+	least        int // must serve
 }
 
 // beginTurns begins the restarts that leave enough instances in service. If there is nothing to wait for, one begins all
@@ -148,7 +147,7 @@ func (m *Manager) beginTurns(a *app) {
 				m.askRestart(a, i, queued, message.RestartWait)
 			}
 			continue
-		case (c.serving > 1 || !serves) && !c.cyclic && len(m.importers(a, i)) > 0:
+		case (c.serving > 1 || !serves) && len(m.importers(a, i)) > 0 && !a.importsItself(i):
 			m.askRestart(a, i, covering, message.RestartWait)
 		default:
 			m.askRestart(a, i, undrained, message.RestartNow)
@@ -192,7 +191,7 @@ func (a *app) isDrained(i int32) bool {
 // replicasOf counts the instances of the component of one that waits for its turn.
 func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 	component := a.nodes[waiting].decl.Component
-	c := &replicas{least: 1, cyclic: a.importsItself(waiting)}
+	c := &replicas{least: 1}
 	for i := range int32(len(a.nodes)) {
 		n := &a.nodes[i]
 		if !n.used || n.decl.Component != component || !a.reachable(n.host) {
@@ -209,7 +208,7 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 			c.returning++
 		}
 	}
-	for _, l := range rollout.Of(a.auto.scripts) {
+	for _, l := range a.auto.files().lines {
 		if l.Kind == rollout.AtLeast && rollout.Is(a.graph, component, l.Subject.Type) {
 			c.least = max(c.least, l.Resolved(c.all).Amount.N)
 		}
