@@ -305,6 +305,9 @@ func (w *World) Graph() *model.Graph { return w.manager.Graph(w.app) }
 // Automation returns the commands and rules of the manager.
 func (w *World) Automation() manager.Automation { return w.manager.Automation(w.app) }
 
+// Recovering is manager.Manager.Recovering for the application.
+func (w *World) Recovering() bool { return w.manager.Recovering(w.app) }
+
 // Barrier returns whether the application has settled.
 func (w *World) Barrier() barrier.Result { return w.manager.Barrier(w.app) }
 

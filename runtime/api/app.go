@@ -21,6 +21,8 @@ type App struct {
 	Requested map[string]map[string]string `json:"-"`
 	// Barrier says whether it has settled. A manager of an earlier release does not tell.
 	Barrier barrier.Result `json:",omitzero"`
+	// Recovering means that started instances may fail requests until they have applied their imports. Only the manager knows it.
+	Recovering bool `json:"-"`
 	// Automation are the commands, rules and probes. Measured values change without the Version.
 	Automation manager.Automation
 	Rollout    manager.RolloutStatus // the last one

@@ -77,6 +77,7 @@ type node struct {
 	copyOf     string                  // the path of the root that Replicate copied
 
 	needsRestart bool // as its agent has reported
+	regained     bool // it has an exporter of a prefix again, and has not confirmed its update; not stored
 	turn         *turn
 
 	surge  bool // see Status

@@ -242,6 +242,9 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	from := n.state
 	a.reportValues(i, b)
 	a.reportVersion(i, b)
+	if m.confirms(a) {
+		n.noteRegained(b.Status, b.Imports)
+	}
 	n.state, n.imports, n.failure = b.Status, b.Imports, b.Problem
 	a.reportRestart(i, b.NeedsRestart)
 	if from != b.Status || b.Why.Kind == message.WhyRestarting {

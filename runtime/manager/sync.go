@@ -125,7 +125,8 @@ func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 
 // synced records the answer of an agent.
 func (m *Manager) synced(a *app, b *message.ImportsSynced) {
-	if _, open := m.barrier.Open(b.Request); open {
+	if agent, open := m.barrier.Open(b.Request); open {
+		a.confirmRegained(agent.Machine)
 		m.barrier.Answer(b)
 		m.answered = true
 		m.touch(a)

@@ -53,7 +53,7 @@ func (m *Manager) show() {
 			old = App{
 				Summary: summary, Version: version, Graph: m.store.state.Graph(name), Instances: m.store.state.Instances(name),
 				Statuses: m.store.state.Statuses(name), Recipes: m.store.state.Recipes(name), Automation: m.store.state.Automation(name),
-				Rollout: m.store.state.Rollout(name), Barrier: m.store.state.Barrier(name),
+				Rollout: m.store.state.Rollout(name), Barrier: m.store.state.Barrier(name), Recovering: m.store.state.Recovering(name),
 			}
 			old.Requested = m.requested(name, old.Statuses)
 		} else if measure && len(old.Automation.Probes) > 0 {

@@ -25,7 +25,8 @@ var seeds = flag.Int("seeds", 100, "number of the stories of TestPlansKeepTheirP
 // always gets that promise.
 func TestPlansKeepTheirPromise(t *testing.T) {
 	t.Parallel()
-	pushes, promises, count, pinned := 0, 0, *seeds, []uint64{46, 112, 349, 486, 698, 1143, 1328, 1387, 1406, 1483, 2561}
+	pushes, promises, count := 0, 0, *seeds
+	pinned := []uint64{46, 112, 349, 486, 698, 1143, 1328, 1387, 1406, 1483, 2561, 11182}
 	if count == 1 {
 		pinned = nil
 	} else if testing.Short() {
@@ -133,7 +134,7 @@ func (s *story) push(cut bool) (promised bool) {
 	}
 	now := api.App{
 		Summary: manager.Summary{Name: "a"}, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(),
-		Recipes: s.runs.Recipes, Automation: w.Automation(), Rollout: w.Rollout(),
+		Recipes: s.runs.Recipes, Automation: w.Automation(), Rollout: w.Rollout(), Recovering: w.Recovering(),
 	}
 	scene := Scene{New: want.App, NewRecipes: want.Recipes, Plan: p}.From(now, simulator.Options{Seed: 1})
 	r := simulate(scene)

@@ -48,9 +48,10 @@ type Scene struct {
 	Enough func() bool
 	Quick  bool // see api.Rehearsal
 
-	statuses []manager.Status // of the real instances
-	mixed    bool             // they run several releases
-	profiled bool             // see api.Rehearsal
+	statuses   []manager.Status // of the real instances
+	mixed      bool             // they run several releases
+	recovering bool             // see api.App
+	profiled   bool             // see api.Rehearsal
 }
 
 func (s Scene) enough() bool { return s.Enough != nil && s.Enough() }
@@ -109,8 +110,9 @@ func simulate(s Scene) *result {
 		}
 	}
 	if x.visitor != nil {
-		// The steps that have not run may interrupt.
-		if seen := x.visitor.Result(); seen != nil && (seen.Interrupted || x.Rollout().State == manager.RolloutDone) {
+		// The steps that have not run may interrupt, and so may the updates that real instances have yet to apply.
+		complete := x.Rollout().State == manager.RolloutDone && !s.recovering
+		if seen := x.visitor.Result(); seen != nil && (seen.Interrupted || complete) {
 			r.Visitor = seen
 		}
 	}

@@ -64,6 +64,7 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 		Graph:      now.Graph, Instances: now.Instances, Scripts: now.Automation.Scripts, Traits: formerTraits(now, s.New),
 	}
 	s.OldRecipes, s.statuses, o.Recipes = now.Recipes, now.Statuses, now.Recipes
+	s.recovering = now.Recovering
 	o.EarlierAgents = slices.ContainsFunc(now.Statuses, func(st manager.Status) bool {
 		return st.Machine && st.State == lifecycle.DeployedStarted && st.Protocol < message.SyncProtocol
 	})
