@@ -74,7 +74,7 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	}
 	s.Fresh = func() World {
 		w := simulator.New(s.Old, o)
-		if whatif.Bring(w, withKeptJobs(now.Statuses), nil); s.mixed {
+		if whatif.Bring(w, withoutRetiring(withKeptJobs(now.Statuses)), nil); s.mixed {
 			w.Do(unfinishedRollout(now))
 			w.Settle(w.Now() + whatif.Longest)
 		}
@@ -113,6 +113,18 @@ func withKeptJobs(statuses []manager.Status) []manager.Status {
 		}
 		if job.Job && job.Failure != nil && slices.ContainsFunc(statuses, imports) {
 			list[k].State = lifecycle.DeployedStarted
+		}
+	}
+	return list
+}
+
+// withoutRetiring takes the software of a machine that is being undeployed for gone, although it runs until it is drained.
+func withoutRetiring(statuses []manager.Status) []manager.Status {
+	list, retiring := slices.Clone(statuses), map[string]bool{}
+	for k, st := range list {
+		retiring[st.Path] = st.Machine && st.State == lifecycle.Undeploying
+		if retiring[model.Parent(st.Path)] {
+			retiring[st.Path], list[k].State = true, lifecycle.NotDeployed
 		}
 	}
 	return list
