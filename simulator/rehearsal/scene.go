@@ -72,9 +72,10 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	if s.mixed = (s.Plan.Ordered() || s.Plan.Conflict != nil) && slices.ContainsFunc(now.Statuses, between); s.mixed {
 		o.Recipes = earlierRecipes(now)
 	}
+	initial := withoutEarlyStarts(withoutRetiring(withKeptJobs(now.Statuses)), s.Plan)
 	s.Fresh = func() World {
 		w := simulator.New(s.Old, o)
-		if whatif.Bring(w, withoutRetiring(withKeptJobs(now.Statuses)), nil); s.mixed {
+		if whatif.Bring(w, initial, nil); s.mixed {
 			w.Do(unfinishedRollout(now))
 			w.Settle(w.Now() + whatif.Longest)
 		}
@@ -125,6 +126,23 @@ func withoutRetiring(statuses []manager.Status) []manager.Status {
 		retiring[st.Path] = st.Machine && st.State == lifecycle.Undeploying
 		if retiring[model.Parent(st.Path)] {
 			retiring[st.Path], list[k].State = true, lifecycle.NotDeployed
+		}
+	}
+	return list
+}
+
+// withoutEarlyStarts drops the open requests of the instances that a plan deploys itself. No earlier step waits for them,
+// and their machines may take any time.
+func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status {
+	list, starts := slices.Clone(statuses), map[string]bool{}
+	for _, step := range p.Steps {
+		if step.Kind == plan.Start {
+			starts[step.Path] = true
+		}
+	}
+	for k, st := range list {
+		if starts[st.Path] && st.State == lifecycle.NotDeployed {
+			list[k].Requested = nil
 		}
 	}
 	return list
