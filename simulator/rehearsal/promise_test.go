@@ -46,6 +46,9 @@ func TestPlansKeepTheirPromise(t *testing.T) {
 	t.Logf("%d of %d plans promised no interruption", promises, pushes)
 }
 
+// stateless are the exports of a service whose only instance gets a successor by the default lines.
+const stateless = "exports: ip, random[port] port, stateless = true;\n"
+
 // story is a random application that gets random releases.
 type story struct {
 	*rand.Rand
@@ -55,7 +58,7 @@ type story struct {
 	extras []tier // a job and a cache
 	lines  string
 	runs   plan.Want
-	// redundant means that the entry reloads and never changes, and that all others have copies.
+	// redundant means that the entry reloads and never changes, and that all others have copies or are stateless.
 	redundant bool
 	log       strings.Builder
 }
@@ -74,6 +77,8 @@ func newStory(t *testing.T, n uint64) *story {
 		if k == 0 {
 			c.count, c.settings, c.machine = 1, reloads, published
 			optional = s.oneOf("", " (optional)")
+		} else if k == 1 && s.redundant && n%5 == 0 {
+			c.count, c.settings, c.graph = 1, reloads, stateless
 		} else if s.IntN(3) == 0 {
 			s.lines += fmt.Sprintf(s.oneOf("at least 1 %s\n", "surge %s by 1\n", "roll %s by 1\n"), name)
 		}
