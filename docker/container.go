@@ -150,6 +150,9 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	maps.Copy(o.Config.Labels, s.labels)
 	maps.Copy(o.Config.Labels, m.Labels())
 	o.Config.Labels[LabelRole], o.Config.Labels[LabelDeployment] = "machine", k.Domain
+	if m.SurgeOf != "" && s.runsImage() {
+		o.Config.Labels[labelSurgeOf] = m.SurgeOf
+	}
 	host := s.options
 	host.NetworkMode, host.PortBindings = container.NetworkMode(s.network), network.PortMap{}
 	if host.Init == nil || s.alone {
@@ -365,6 +368,7 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 			return err
 		}
 	}
+	defer h.lockWritten(there)()
 	restored := false
 	if there.State.Status == container.StateCreated {
 		var err error

@@ -61,6 +61,7 @@ type Handler struct {
 	filling sync.Mutex
 	// restoring is held while written files are compared with those of shared volumes, and copied there.
 	restoring sync.Mutex
+	heirs     sync.Map // see lockWritten
 
 	mu        sync.Mutex
 	engines   map[string]*Engine // by endpoint

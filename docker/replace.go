@@ -76,6 +76,7 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 			return fmt.Errorf("keep the data for the next machine: %w", err)
 		}
 	}
+	defer h.lockWritten(c)()
 	if err := c.saveWritten(ctx); err != nil {
 		return fmt.Errorf("keep the files that its program wrote: %w", err)
 	}

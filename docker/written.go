@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -16,14 +15,13 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// The files that a program wrote wait for its next machine as an archive in a volume, so they end with the other volumes.
+// The files that a program wrote wait for its next machine as archives in a volume, so they end with the other volumes.
 var writtenVolume = kept{"written.files", "/written-files"}
-
-const writtenArchive = "/written-files/all.tar"
 
 // WrittenFiles returns the data that the program of a machine has written below the folder of its image. moved reports
 // whether the next machine gets them.
@@ -62,11 +60,11 @@ func (c inspected) written(ctx context.Context) (files []string, dir string, err
 
 // withWrittenVolume calls a function with a container that mounts the volume, and never runs.
 func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) error) error {
-	mounts, err := c.engine.keepAll(ctx, c.key, []kept{writtenVolume})
+	mounts, err := c.engine.keepAll(ctx, c.heir(), []kept{writtenVolume})
 	if err != nil {
 		return err
 	}
-	name := writtenVolume.volume(c.key)
+	name := writtenVolume.volume(c.heir())
 	_ = c.engine.remove(ctx, name) // only a crash leaves one
 	made, err := c.engine.createContainer(ctx, client.ContainerCreateOptions{
 		Name:       name,
@@ -88,11 +86,27 @@ func withTemporaryFile(do func(*os.File) error) error {
 	return errors.Join(do(f), f.Close(), os.Remove(f.Name()))
 }
 
-// saveWritten copies those data into the volume, with the folders above them.
+// saveWritten keeps those data for the next machine, or for the original of a temporary copy.
 func (c inspected) saveWritten(ctx context.Context) error {
-	if !c.movesFiles() || c.State.Status == container.StateCreated { // the volume then has those of its predecessor
-		return nil
+	switch {
+	case c.State.Status == container.StateCreated: // the volume has those of its predecessor
+	case c.Config.Labels[labelSurgeOf] != "":
+		return c.handOver(ctx)
+	case c.movesFiles():
+		return c.withWritten(ctx, func(archive *io.SectionReader) error { return c.store(ctx, "all.tar", archive) })
 	}
+	return nil
+}
+
+// store puts an archive into the volume.
+func (c inspected) store(ctx context.Context, name string, archive *io.SectionReader) error {
+	return c.withWrittenVolume(ctx, func(id string) error {
+		return c.engine.put(ctx, id, file{path.Join(writtenVolume.folder, name), 0o600, archive, archive.Size()})
+	})
+}
+
+// withWritten calls a function with an archive of those data and the folders above them, if there are some.
+func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) error) error {
 	files, dir, err := c.written(ctx)
 	if err != nil || len(files) == 0 {
 		return err
@@ -128,9 +142,7 @@ func (c inspected) saveWritten(ctx context.Context) error {
 		if err = errors.Join(closeErr, err); err != nil {
 			return err
 		}
-		return c.withWrittenVolume(ctx, func(id string) error {
-			return c.engine.put(ctx, id, file{writtenArchive, 0o600, io.NewSectionReader(out, 0, size), size})
-		})
+		return do(io.NewSectionReader(out, 0, size))
 	})
 }
 
@@ -159,7 +171,7 @@ func filterArchive(to *tar.Writer, from io.Reader, keep func(*tar.Header) (bool,
 
 // restoreWritten copies the data of the last machine at its path into a new one. It reports whether there are some.
 func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored bool, err error) {
-	if !c.movesFiles() {
+	if !c.movesFiles() || c.Config.Labels[labelSurgeOf] != "" {
 		return false, nil
 	}
 	if _, err := c.engine.api.VolumeInspect(ctx, writtenVolume.volume(c.key), client.VolumeInspectOptions{}); err != nil {
@@ -169,24 +181,40 @@ func (h *Handler) restoreWritten(ctx context.Context, c inspected) (restored boo
 	h.restoring.Lock()
 	defer h.restoring.Unlock()
 	return true, c.withWrittenVolume(ctx, func(id string) error {
-		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: writtenArchive})
+		got, err := c.engine.api.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: writtenVolume.folder})
 		if err != nil {
 			return ignoreAbsent(err)
 		}
 		defer got.Content.Close()
-		saved := tar.NewReader(got.Content)
-		if _, err := saved.Next(); err != nil {
-			return err
+		for saved := tar.NewReader(got.Content); ; {
+			head, err := saved.Next()
+			if errors.Is(err, io.EOF) {
+				return nil
+			} else if err == nil && head.Typeflag == tar.TypeReg {
+				err = c.merge(ctx, saved)
+			}
+			if err != nil {
+				return err
+			}
 		}
-		return withTemporaryFile(func(chosen *os.File) error { return c.copyNewer(ctx, saved, chosen) })
 	})
+}
+
+// merge adds the files of an archive to those that a container has written or got before.
+func (c inspected) merge(ctx context.Context, saved io.Reader) error {
+	own, _, err := c.written(ctx)
+	if err != nil {
+		return err
+	}
+	return withTemporaryFile(func(chosen *os.File) error { return c.copyNewer(ctx, saved, own, chosen) })
 }
 
 // copyNewer copies the files of an archive into a container. A file that has become a link or a part of a volume goes
 // there. The newer of two files gets the name, and the older one is kept beside it, unless the image has it. In a volume,
 // which other processes may have filled, an empty file replaces nothing. The engine answers no other request about the
-// files of a container during a copy, so the choice is first written to a file.
-func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.File) error {
+// files of a container during a copy, so the choice is first written to a file. own are the written files of the
+// container, sorted. They keep their names while it runs, because its program may have them open.
+func (c inspected) copyNewer(ctx context.Context, saved io.Reader, own []string, chosen *os.File) error {
 	archive, missing := tar.NewWriter(chosen), map[string]bool{}
 	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
 		if missing[path.Dir(head.Name)] {
@@ -203,16 +231,18 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.Fi
 			return true, ignoreAbsent(err)
 		}
 		newer := got.Stat.Mtime.Truncate(time.Second).After(head.ModTime)
-		shared := linked || slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
+		_, written := slices.BinarySearch(own, head.Name)
+		inUse := written && c.State.Running
+		shared := linked || written || slices.ContainsFunc(c.Mounts, func(m container.MountPoint) bool {
 			return strings.HasPrefix(head.Name, m.Destination+"/")
 		})
 		switch {
 		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || shared && head.Size == 0:
 			return false, nil
-		case shared && got.Stat.Size == 0, !shared && !newer:
+		case shared && got.Stat.Size == 0 && !inUse, !shared && !newer:
 			return true, nil
-		case newer:
-			head.Name = oldName(head.Name, head.ModTime)
+		case newer || inUse:
+			head.Name = model.OldName(head.Name, head.ModTime)
 			return true, nil
 		}
 		return true, c.archiveAsOld(ctx, archive, head.Name)
@@ -226,12 +256,7 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, chosen *os.Fi
 	return err
 }
 
-// oldName returns the name under which the older of two files is kept.
-func oldName(name string, changed time.Time) string {
-	return name + changed.UTC().Format(".20060102-150405.old")
-}
-
-// archiveAsOld adds a file of the container to an archive, under its oldName.
+// archiveAsOld adds a file of the container to an archive, under its model.OldName.
 func (c inspected) archiveAsOld(ctx context.Context, to *tar.Writer, name string) error {
 	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, client.CopyFromContainerOptions{SourcePath: name})
 	if err != nil {
@@ -239,14 +264,10 @@ func (c inspected) archiveAsOld(ctx context.Context, to *tar.Writer, name string
 	}
 	defer got.Content.Close()
 	return filterArchive(to, got.Content, func(head *tar.Header) (bool, error) {
-		head.Name = oldName(name, head.ModTime)
+		head.Name = model.OldName(name, head.ModTime)
 		return true, nil
 	})
 }
-
-// derived matches the paths of what programs write again by themselves: caches, compiled files and logs.
-var derived = regexp.MustCompile(`/(\.[^/]+|__pycache__|node_modules|tmp|temp|cache|logs?|dist|build|target|staticfiles|` +
-	`framework|bootstrap)(/|$)|\.(pyc|mo|log|pid|sock|lock)$`)
 
 // dataAmong returns the added and changed files below a folder, without their own folders and the points of mounts.
 func dataAmong(changes []container.FilesystemChange, dir string, mounts []string) (files []string) {
@@ -257,7 +278,7 @@ func dataAmong(changes []container.FilesystemChange, dir string, mounts []string
 	for _, c := range changes {
 		name, below := strings.CutPrefix(c.Path, dir)
 		if below && c.Kind != container.ChangeDelete && !parents[c.Path] && !slices.Contains(mounts, c.Path) &&
-			!derived.MatchString("/"+name) {
+			!model.IsDerived(name) {
 			files = append(files, c.Path)
 		}
 	}

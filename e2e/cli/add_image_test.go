@@ -4,6 +4,7 @@ package cli
 
 import (
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"testing"
 
@@ -12,6 +13,7 @@ import (
 )
 
 // add app makes an image of a program in the folder of its model. Its only web process is replaced under load.
+// Each container of the second version writes a file, and the one that stays has both.
 func TestAnAddedImageLosesNoRequest(t *testing.T) {
 	parallel(t, busy)
 	e2e.Docker.Require(t)
@@ -38,6 +40,12 @@ func TestAnAddedImageLosesNoRequest(t *testing.T) {
 
 	traffic := startTraffic(t, url)
 	writeVersion(2)
+	replaceIn(t, filepath.Join(dir, "cgi-bin/index.cgi"), `\z`, "\nmkdir -p ../seen; hostname >../seen/$(hostname -i)\n")
+	clitest.Write(t, filepath.Join(dir, "cgi-bin/index.cgi.seen"),
+		"#!/bin/sh\nprintf 'Content-Type: text/plain\\r\\n\\r\\n'; ls ../seen | wc -l")
 	u.roboconfIn(t, dir, "", "up", "--until", "started")
 	traffic.serves(t, "after the change", version{2, 80}, "/web")
+	if files, err := body(http.Get(url + ".seen")); files != "2\n" {
+		t.Errorf("the web process has %q files, want 2: %v", files, err)
+	}
 }

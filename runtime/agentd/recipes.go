@@ -127,6 +127,9 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
 		return failure(err)
 	}
+	if err := h.shareFiles(c); err != nil {
+		return failure(fmt.Errorf("share the written files with %s: %w", r.View.Data[model.SurgeOf], err))
+	}
 	result := h.call(ctx, p, c, r)
 	if r.Op == lifecycle.Undeploy && !result.Failed() {
 		for _, place := range r.Remove {
@@ -140,6 +143,23 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	return result
 }
 
+// shareFiles lets a temporary copy use the files that its original has written, and hands its own over at its end.
+func (h *effectHandler) shareFiles(c *plugin.Call) error {
+	original := c.View.Data[model.SurgeOf]
+	if original == "" {
+		return nil
+	}
+	s := files.Surge{Copy: c.Dir, Original: files.Dir(h.c.Dir, c.View.Installer, original)}
+	switch c.Op {
+	case lifecycle.Start:
+		return s.Share()
+	case lifecycle.Undeploy:
+		uid, gid, _ := process.Owner(cmp.Or(c.View.Policy.User, c.RunAs)) // without its account, the copy has not run
+		return s.HandOver(uid, gid)
+	}
+	return nil
+}
+
 func failure(err error) plugin.Result {
 	if err == nil {
 		return plugin.Result{}
@@ -151,9 +171,13 @@ func failure(err error) plugin.Result {
 func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 	c, path := &h.c, r.View.Path
 	r = replaceSecrets(c.App, r, h.secrets.kept.value)
+	dataOf := path
+	if r.Op != lifecycle.Undeploy { // that script may delete the data
+		dataOf = cmp.Or(r.View.Data[model.SurgeOf], path)
+	}
 	return &plugin.Call{
 		Op: r.Op, View: r.View, Change: r.Change, Dir: files.Dir(c.Dir, r.View.Installer, path),
-		DataDir: files.DataDir(c.Dir, path), ConfigDir: files.ConfigDir(c.Dir, path), NoRestart: r.NoRestart, Drained: r.Drained,
+		DataDir: files.DataDir(c.Dir, dataOf), ConfigDir: files.ConfigDir(c.Dir, path), NoRestart: r.NoRestart, Drained: r.Drained,
 		Environ: c.Environ, Secrets: h.masked(), RunAs: c.RunAs[strings.ToLower(r.View.Installer)], Group: c.group(),
 		Who: plugin.Who{Domain: c.Domain, App: c.App, Scope: c.Scope, Request: r.Request(), Trace: r.Trace()},
 	}

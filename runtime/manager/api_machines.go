@@ -13,6 +13,7 @@ type Machine struct {
 	Properties map[string]string
 	Below      string // address of the machine that contains it, which replaced {{ ip }} in Properties; "" when there is none
 	MachineID  string // "" until the target reported it
+	SurgeOf    string // for a temporary copy: the path of its original
 }
 
 // CreateMachine is an effect: request a machine from a target, report MachineCreated as soon as its id is known, then

@@ -48,6 +48,9 @@ func (a *app) machine(k int32) Machine {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
 	x := Machine{App: a.name, Path: n.path, Component: n.decl.Component, Gen: h.made, MachineID: h.machineID}
+	if n.surge {
+		x.SurgeOf = n.copyOf
+	}
 	if root := a.root(h.node); root != h.node {
 		x.Below = a.hostOf(root).address
 	}

@@ -50,7 +50,7 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 	}
 	if data := model.WithDockerNames(i.Data); len(data) > 0 {
 		for _, key := range slices.Sorted(maps.Keys(data)) {
-			if key != ByRule {
+			if key != ByRule && key != model.SurgeOf {
 				v.Start = checksum(fmt.Sprint(v.Start), key, data[key])
 			}
 		}

@@ -220,7 +220,7 @@ func (w *machineWorkers) reportEnded(m manager.Machine, seen target.Machine, h h
 // spec finds the handler of a machine and resolves the secrets in its properties (TG-161). h masks these secrets in
 // texts.
 func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec target.Spec, h hidden, err error) {
-	spec = target.Spec{Key: w.key(m), Component: m.Component, ID: m.MachineID, Properties: maps.Clone(m.Properties)}
+	spec = target.Spec{Key: w.key(m), Component: m.Component, ID: m.MachineID, Properties: maps.Clone(m.Properties), SurgeOf: m.SurgeOf}
 	if w.targets == nil {
 		return nil, spec, nil, errors.New("this manager has no target handlers")
 	}

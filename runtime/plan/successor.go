@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/roboconf/workbench/model"
@@ -37,6 +38,8 @@ func (o *orderer) addSuccessors() {
 			continue
 		}
 		decl := *original
+		decl.Data = map[string]string{model.SurgeOf: p.path}
+		maps.Copy(decl.Data, original.Data)
 		decl.Name = model.FreeName(original.Name+"-surge", func(name string) bool {
 			return o.status[parent+"/"+name] != nil || model.Find(files, parent+"/"+name) != nil
 		})

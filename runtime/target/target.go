@@ -54,6 +54,8 @@ type Spec struct {
 	PublicKey string
 	// EndsItself is set if the machine powers off at its end, so the cloud should remove it then if it can.
 	EndsItself bool
+	// SurgeOf is the path of the machine that this one copies for the time of a rollout; "" for other machines.
+	SurgeOf string
 }
 
 // Phase is the state of a machine.

@@ -1,0 +1,182 @@
+package files
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Surge has the directories of a temporary copy and of its original, whose programs may write data into files/.
+type Surge struct{ Copy, Original string }
+
+// record returns the file that names what the copy had before its first start. Its time is that of this start.
+func (s Surge) record() string { return filepath.Join(s.Copy, ".deployed") }
+
+// open calls a function with both folders files/, if they exist. Each is a root, because the program owns its content.
+// source has the files of the recipe of the original, with their folders.
+func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) error) error {
+	var roots [2]*os.Root
+	for k, dir := range [...]string{s.Copy, s.Original} {
+		root, err := openOwn(filepath.Join(dir, publicFolder))
+		if err != nil {
+			return ignoreMissing(err)
+		}
+		defer root.Close()
+		roots[k] = root
+	}
+	source := map[string]bool{}
+	for name := range readWritten(s.Original).modes { // any order: it is a set
+		for name = strings.TrimPrefix(name, publicFolder); name != "."; name = path.Dir(name) {
+			source[name] = true
+		}
+	}
+	return do(roots[0], roots[1], source)
+}
+
+// Share gives the copy links to what the original has written, so that both use the same files. Only the first call
+// does something.
+func (s Surge) Share() error {
+	if _, err := os.Lstat(s.record()); err == nil {
+		return nil
+	}
+	return s.open(func(copied, original *os.Root, source map[string]bool) error {
+		var deployed []byte
+		listErr := walkData(copied, ".", func(name string, _ fs.FileInfo) (bool, error) {
+			deployed = append(append(deployed, name...), 0)
+			return true, nil
+		})
+		err := walkData(original, ".", func(name string, _ fs.FileInfo) (bool, error) {
+			if has, err := copied.Lstat(name); err == nil || source[name] {
+				return err == nil && has.IsDir(), nil
+			}
+			return false, copied.Symlink(filepath.Join(s.Original, publicFolder, name), name)
+		})
+		if err = errors.Join(listErr, err); err != nil {
+			return err
+		}
+		return os.WriteFile(s.record(), deployed, 0o600)
+	})
+}
+
+// HandOver gives the original what the copy has written since Share, for an account. It may be repeated.
+func (s Surge) HandOver(uid, gid int) error {
+	began, err := os.Stat(s.record())
+	if err != nil {
+		return ignoreMissing(err)
+	}
+	text, err := os.ReadFile(s.record())
+	if err != nil {
+		return err
+	}
+	deployed := map[string]bool{}
+	for name := range strings.SplitSeq(string(text), "\x00") {
+		deployed[name] = true
+	}
+	return s.open(func(copied, original *os.Root, source map[string]bool) error {
+		h := handover{from: copied, to: original, source: source, began: began.ModTime(), uid: uid, gid: gid}
+		return walkData(copied, ".", func(name string, info fs.FileInfo) (bool, error) {
+			if !info.Mode().IsRegular() || deployed[name] && !info.ModTime().After(h.began) {
+				return true, nil
+			}
+			return false, h.copy(name, info)
+		})
+	})
+}
+
+// handover copies files from a temporary copy to its original.
+type handover struct {
+	from, to *os.Root
+	source   map[string]bool
+	began    time.Time
+	uid, gid int
+}
+
+// copy copies one file. Of two with one name, one gets its model.OldName. That is the file of the copy if the other one
+// belongs to the recipe, or if the original has written it meanwhile, because its program may have it open.
+func (h handover) copy(name string, info fs.FileInfo) error {
+	digest, err := h.stage(name, info)
+	if err == nil {
+		err = h.makeFolder(path.Dir(name))
+	}
+	if err != nil || unchanged(h.to, message.File{Name: name, Size: info.Size(), SHA256: digest}) {
+		return errors.Join(err, h.to.RemoveAll(unfinished))
+	}
+	switch has, err := h.to.Lstat(name); {
+	case err != nil:
+	case h.source[name] || !has.Mode().IsRegular() || has.ModTime().After(h.began):
+		name = model.OldName(name, info.ModTime())
+	default:
+		if err := h.to.Rename(name, model.OldName(name, has.ModTime())); err != nil {
+			return err
+		}
+	}
+	return h.to.Rename(unfinished, name)
+}
+
+// stage copies a file to the unfinished one of the original.
+func (h handover) stage(name string, info fs.FileInfo) (digest string, err error) {
+	in, err := h.from.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer in.Close()
+	_ = h.to.Remove(unfinished) // only a crash leaves one
+	out, err := h.to.OpenFile(unfinished, os.O_WRONLY|os.O_CREATE|os.O_EXCL, info.Mode().Perm())
+	if err != nil {
+		return "", err
+	}
+	sum := sha256.New()
+	_, err = io.Copy(io.MultiWriter(out, sum), in)
+	return hex.EncodeToString(sum.Sum(nil)), errors.Join(err, out.Sync(), out.Close(), h.own(unfinished))
+}
+
+func (h handover) makeFolder(name string) error {
+	if _, err := h.to.Lstat(name); err == nil || name == "." {
+		return err
+	}
+	return errors.Join(h.makeFolder(path.Dir(name)), h.to.Mkdir(name, 0o755), h.own(name))
+}
+
+func (h handover) own(name string) error {
+	if h.uid < 0 {
+		return nil
+	}
+	return h.to.Lchown(name, h.uid, h.gid)
+}
+
+// walkData visits what is below a folder, except for derived files. It follows no link. It does not use fs.WalkDir,
+// which refuses names that are not UTF-8.
+func walkData(root *os.Root, folder string, visit func(name string, info fs.FileInfo) (enter bool, err error)) error {
+	dir, err := root.Open(folder)
+	if err != nil {
+		return ignoreMissing(err) // the program has removed it meanwhile
+	}
+	entries, err := dir.Readdir(-1)
+	err = errors.Join(err, dir.Close())
+	for _, info := range entries {
+		if name := path.Join(folder, info.Name()); err == nil && !model.IsDerived(info.Name()) {
+			var enter bool
+			if enter, err = visit(name, info); err == nil && enter && info.IsDir() {
+				err = walkData(root, name, visit)
+			}
+		}
+	}
+	return err
+}
+
+func ignoreMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
