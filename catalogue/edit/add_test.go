@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/catalogue"
@@ -106,6 +107,32 @@ func TestTheModelFollowsAChangedProcfile(t *testing.T) {
 	p.write("Procfile", "report: x\n")
 	p.change(p.addApp(App{}))
 	p.has(instancesFile, "name: shop-work;", "!shop-web")
+}
+
+func TestTheReleaseJobNeedsNoMachineOfItsOwn(t *testing.T) {
+	p := newProject(t)
+	expect := func(procfile string, change func(*Draft) error, want string) {
+		t.Helper()
+		p.write("Procfile", procfile)
+		p.change(func(d *Draft) error {
+			err := change(d)
+			if got := strings.Join(d.instancesOf("ShopRelease"), " "); got != want {
+				t.Errorf("with %q, the job is at %q, want %q", procfile, got, want)
+			}
+			return err
+		})
+	}
+	const both = "release: x\nweb: x\n"
+	expect(both, p.addApp(App{Count: 2}), "/haproxy/release")
+	p.has(instancesFile, "!shop-work")
+	expect("web: x\n", p.addApp(App{}), "")
+	expect(both+"mail: x\n", p.addApp(App{}), "/shop-work/release")
+	expect(both, p.addApp(App{}), "/shop-work/release")
+	expect("web: x\n", p.addApp(App{}), "")
+	expect(both, p.addApp(App{}), "/haproxy/release")
+	expect(both, remove("haproxy"), "/shop-work/release")
+	p.has(instancesFile, "!haproxy", "!8080")
+	p.has(graphFile, "!HAProxy")
 }
 
 func TestASecondApplicationHasItsOwnNameAndHost(t *testing.T) {

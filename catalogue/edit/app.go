@@ -89,6 +89,9 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 	if err == nil && (slices.Contains(added, web) || a.Balancer != "") {
 		err = d.addBalancer(ctx, a.Balancer)
 	}
+	if err == nil && slices.Contains(added, release) {
+		err = d.instantiateRelease(p)
+	}
 	d.addRepair()
 	if d.create(model.RolloutFile, rollout.Starter) {
 		d.note("with %s, a changed recipe of any component is now rolled out in place", model.RolloutFile)
@@ -263,11 +266,7 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 	if name == NoBalancer {
 		return nil
 	}
-	balances := func(c *model.Component) bool {
-		return slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == backendFacet }) &&
-			len(d.instancesOf(c.Name)) > 0
-	}
-	if name != "" || !slices.ContainsFunc(d.graph().Components(), balances) {
+	if name != "" || !slices.ContainsFunc(d.graph().Components(), d.balances) {
 		ref, err := catalogue.ParseRef(cmp.Or(name, "haproxy"))
 		if err == nil {
 			err = d.Add(ctx, Service{Ref: ref})
@@ -276,7 +275,7 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	if !slices.ContainsFunc(d.graph().Components(), balances) {
+	if !slices.ContainsFunc(d.graph().Components(), d.balances) {
 		// A type of the application with the same name hides that of the package.
 		return cmp.Or(d.verify(), fmt.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer))
 	}

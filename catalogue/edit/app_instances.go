@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// instantiateApp adds the instances of new processes, and the schedules of new tasks.
+// instantiateApp adds the instances of new processes but the release job, and the schedules of new tasks.
 func (d *Draft) instantiateApp(p *program, added []string) error {
 	if slices.Contains(added, web) {
 		if err := d.instantiateWeb(p); err != nil {
@@ -32,7 +32,7 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 			err = d.schedule(p, name)
 		case slices.Contains(p.manual, name):
 			_, err = d.machineType([]string{p.component(name)})
-		case name != web:
+		case name != web && name != release:
 			var machine string
 			if machine, err = d.appMachine(p, name, 1); err == nil {
 				err = d.instantiate(machine, instanceText(p.component(name), d.freeName(machine, identifier(name)), 1))

@@ -30,6 +30,9 @@ func (d *Draft) Remove(name string) error {
 			}
 		}
 		d.removeScripts(p.Dir)
+		if err := d.moveReleases(own); err != nil {
+			return err
+		}
 		if err := d.removeImports(own); err != nil {
 			return err
 		}
@@ -83,7 +86,7 @@ func (d *Draft) removeProcess(app, process, component string) error {
 		d.files.remove(script)
 		d.files.remove(job)
 		d.loaded = nil
-		at := "/" + identifier(app) + "-work"
+		at := workMachine(app)
 		if i := model.Find(d.Model().App.Instances, at); i != nil && len(i.Children) == 0 && !d.runsTasks(at) {
 			if err := d.apply(refactor.Delete(d.Model(), at)); err != nil {
 				return err

@@ -19,6 +19,10 @@ var testedPackages = []string{"base", "postgresql", "app", "haproxy", "rabbitmq"
 // addedImages are the Debian packages of the other machines in TestDjango and TestMarketLosesNoRequest.
 var addedImages = [][]string{
 	{"gunicorn", "python3", "python3-dj-database-url", "python3-django", "python3-django-redis", "python3-mysqldb", "python3-psycopg2"},
+	{ // the balancer, with the release job
+		"gunicorn", "haproxy", "python3", "python3-dj-database-url", "python3-django", "python3-django-redis",
+		"python3-mysqldb", "python3-psycopg2",
+	},
 	{"mariadb-client", "mariadb-server-core", "tzdata"},
 	{"nginx"},
 	{"redis-server"},

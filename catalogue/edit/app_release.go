@@ -1,0 +1,89 @@
+package edit
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/model"
+)
+
+// workMachine returns the path of the machine for the workers and tasks of an application in the source form.
+func workMachine(app string) string { return "/" + identifier(app) + "-work" }
+
+// balances reports whether a component is a balancer with instances.
+func (d *Draft) balances(c *model.Component) bool {
+	return slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Prefix == backendFacet }) &&
+		len(d.instancesOf(c.Name)) > 0
+}
+
+// balancerMachine returns the single machine that Add has made for one of some balancers; nil if there is none.
+func (d *Draft) balancerMachine(among func(component string) bool) *model.Instance {
+	for _, machine := range d.Model().App.Instances {
+		for _, i := range machine.Children {
+			c := d.graph().Component(i.Component)
+			if c != nil && among(c.Name) && machine.Component == c.Name+"Machine" && machine.Count <= 1 &&
+				d.balances(c) && !d.graph().Policy(c.Name).Image {
+				return machine
+			}
+		}
+	}
+	return nil
+}
+
+// instantiateRelease adds the release job. In the source form it joins the workers, or else the balancer. A machine of
+// the web processes would not do, because count and replicate copy all that is on it.
+func (d *Draft) instantiateRelease(p *program) error {
+	machine, err := d.releaseMachine(p)
+	if err != nil {
+		return err
+	}
+	return d.instantiate(machine, instanceText(p.component(release), d.freeName(machine, release), 1))
+}
+
+func (d *Draft) releaseMachine(p *program) (string, error) {
+	shared := d.balancerMachine(func(string) bool { return true })
+	if shared == nil || p.Form == ImageForm || p.On != "" || model.Find(d.Model().App.Instances, workMachine(p.Name)) != nil {
+		return d.appMachine(p, release, 1)
+	}
+	return "/" + shared.Name, d.allow(d.graph().Component(shared.Component), []string{p.component(release)})
+}
+
+// moveReleases takes the release jobs off the machine of a balancer that leaves, so that its port becomes free.
+func (d *Draft) moveReleases(leaving []string) error {
+	from := d.balancerMachine(func(component string) bool { return slices.Contains(leaving, component) })
+	if from == nil {
+		return nil
+	}
+	for _, i := range from.Children {
+		c := d.graph().Component(i.Component)
+		if c == nil {
+			continue
+		}
+		p := &program{App: App{Name: c.Extends.Name, Form: d.formOf(c.Extends.Name)}}
+		if p.Form != SourceForm || c.Name != p.component(release) {
+			continue
+		}
+		if err := d.moveRelease(p, from, "/"+from.Name+"/"+i.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (d *Draft) moveRelease(p *program, from *model.Instance, job string) error {
+	text, err := refactor.Text(d.Model(), job)
+	if err == nil {
+		err = d.apply(refactor.Delete(d.Model(), job))
+	}
+	if err == nil {
+		err = d.apply(refactor.RemoveEntries(d.Model(), d.graph().Component(from.Component), "children", []string{p.component(release)}))
+	}
+	if err != nil {
+		return err
+	}
+	machine, err := d.appMachine(p, release, 1)
+	if err != nil {
+		return err
+	}
+	return d.instantiate(machine, text)
+}
