@@ -254,6 +254,7 @@ func TestAGeneratedFileOfAnotherFormatIsRefused(t *testing.T) {
 func TestOnlyAProgramWithoutFilesOfDataIsStateless(t *testing.T) {
 	for code, want := range map[string]bool{
 		"page = open('index.html').read()": true, "open(name, 'a').write(entry)": false, "import sqlite3": false,
+		"self.wfile.write(page)": true, "file.write(entry)": false,
 	} {
 		p := withFlask(t, "app.py", flaskApp+code+"\n")
 		p.change(p.addApp(App{Form: SourceForm}))

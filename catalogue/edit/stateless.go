@@ -12,7 +12,7 @@ const statelessLines = "\t# A temporary copy may serve during an upgrade. Remove
 // usesDisk matches code that may keep data in files. It rather matches too much, because a copy would lose them.
 var usesDisk = regexp.MustCompile(`(?i)sqlite|upload|multer|shelve|\bdbm\b|tinydb|lowdb|nedb|leveldb|bbolt|pstore|` +
 	`data_?dir|(file|image)field|(write|append|open|copy)_?file|write_(text|bytes)|writestream|file_put_contents|` +
-	`session_start|files?\.write|fileoutputstream|filewriter|os\.create|o_creat|mkdir|makedirs|to_csv|shutil|` +
+	`session_start|(^|[^w])files?\.write|fileoutputstream|filewriter|os\.create|o_creat|mkdir|makedirs|to_csv|shutil|` +
 	`open\w*\(.*["']([wax]b?\+?|[wa]t|r\+b?|>>?)["']`)
 
 // stateless reports whether the code of a program shows no sign of data on its disk.
