@@ -158,7 +158,7 @@ func writtenNotes(replaced []string, images map[string]written) (notes []string)
 			unknown = append(unknown, path)
 		case len(w.files) > 0 && w.moved:
 			notes = append(notes, fmt.Sprintf("the next %s gets what its program wrote: %s "+
-				"(as *.old where the image has a newer file); to share such files with other processes, "+
+				"(as *.old where the image has a newer file), and no copy can serve meanwhile; to share such files with other processes, "+
 				"or to keep them in a cluster: roboconf init --keep PATH", path, api.Few(w.files)))
 		case len(w.files) > 0:
 			notes = append(notes,

@@ -432,3 +432,19 @@ func TestProbeAddsMachine(t *testing.T) {
 		}
 	})
 }
+
+// A silent machine may be connecting again, so a command waits for it, but not for ever.
+func TestWaitForASilentMachineEnds(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		s := shop(t, nil)
+		s.Up()
+		s.Expect("/vm")
+		s.Must(s.Inject("partition /vm"))
+		s.Reach(lifecycle.Problem, "/vm")
+		began := time.Now()
+		wantIs(t, s.Started(t.Context()), api.ErrStuck)
+		if waited := time.Since(began); waited < 40*time.Second || waited > 45*time.Second {
+			t.Errorf("it waited for %v of virtual time", waited)
+		}
+	})
+}
