@@ -77,15 +77,12 @@ func (c *Plan) findMoves(disposable []string) (notes []string) {
 	return slices.Compact(notes)
 }
 
-// placesOfData are the variables by which the packages of the catalogue say where data are.
-var placesOfData = []string{"folder", "database", "vhost"}
-
-// movedValue returns the one of placesOfData that has changed; "" for none.
+// movedValue returns the one of manager.PlacesOfData that has changed; "" for none.
 func movedValue(before, after []model.Variable) string {
 	for _, was := range before {
 		_, name := model.SplitName(was.Name)
 		changed := func(is model.Variable) bool { return is.Name == was.Name && is.Value != was.Value }
-		if slices.Contains(placesOfData, name) && slices.ContainsFunc(after, changed) {
+		if slices.Contains(manager.PlacesOfData, name) && slices.ContainsFunc(after, changed) {
 			return name
 		}
 	}

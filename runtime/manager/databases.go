@@ -14,7 +14,7 @@ import (
 type database struct {
 	path    string
 	prefix  string // that the job imports from it; "" for the parent of the job
-	values  string // the digest of the own values of a binding, which name its database
+	values  string // see DataOf
 	binding bool
 	durable bool // its data outlast its machine
 	lost    bool
@@ -43,15 +43,42 @@ func (a *app) databasesOf(job int32) (list []database) {
 	return list
 }
 
-// ownValues returns the digest of the values that an instance runs with; "" while these are not those of the model.
+// PlacesOfData are the variables by which the packages of the catalogue say where data are.
+var PlacesOfData = []string{"folder", "database", "vhost"}
+
+// dataPrefix tells a result of DataOf from the digest of all values, which older stores have in its place.
+const dataPrefix = "data:"
+
+// DataOf returns a text that differs if a binding may name other data. Its account does not count. If it says where
+// on its server the data are, only that does.
+func DataOf(g *model.Graph, path string, find model.Finder) string {
+	var places, others []model.Variable
+	for _, v := range model.ResolvedExports(g, path, find(path), "", find) {
+		_, name := model.SplitName(v.Name)
+		if scheme, rest, isURL := strings.Cut(v.Value.Text, "://"); isURL {
+			v.Value.Text = scheme + "://" + rest[strings.LastIndexByte(rest, '@')+1:]
+		}
+		if slices.Contains(PlacesOfData, name) && !model.IsStandIn(find(path)) {
+			places = append(places, v)
+		} else if name != "user" && name != "password" {
+			others = append(others, v)
+		}
+	}
+	if places == nil {
+		places = others
+	}
+	return dataPrefix + message.Values{Own: places}.Digest()
+}
+
+// ownValues returns DataOf an instance; "" while its values are not those of the model.
 func (a *app) ownValues(i int32) string {
 	if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && n.outdated == "" {
-		return (&message.Values{Own: message.ValuesOf(a.graph, n.path, a.find).Own}).Digest()
+		return DataOf(a.graph, n.path, a.find)
 	}
 	return ""
 }
 
-// withPresentBindings marks the bindings as lost that run with other values, because these may name an empty database.
+// withPresentBindings marks the bindings as lost that name other data, because these may be empty.
 func (a *app) withPresentBindings(s success) success {
 	for k, d := range s.databases {
 		i, there := a.paths[d.path]
@@ -60,7 +87,7 @@ func (a *app) withPresentBindings(s success) success {
 		}
 		if now := a.ownValues(i); now != "" && now != d.values {
 			s.databases = slices.Clone(s.databases)
-			s.databases[k].values, s.databases[k].lost = now, d.values != ""
+			s.databases[k].values, s.databases[k].lost = now, strings.HasPrefix(d.values, dataPrefix)
 		}
 	}
 	return s

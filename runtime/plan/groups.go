@@ -78,7 +78,7 @@ func (o *orderer) graphOf(p part) *model.Graph {
 func (o *orderer) findGroups() {
 	byKey, membersAt := map[string]*group{}, map[string][]int{}
 	for _, u := range o.units { // parents come first
-		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.surgeOf != "", u.restartable(),
+		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.moves, u.surgeOf != "", u.restartable(),
 			u.replaces, u.onlyCopies(), len(u.gone), len(u.added), len(u.before))
 		parts := slices.Concat(u.before, u.after)
 		for _, p := range parts {
@@ -161,10 +161,11 @@ func (o *orderer) linkImports() map[*group][]*group {
 		p, sm := m.example(), &o.problem.Members[k]
 		g, used := o.graphOf(p), slices.Clone(sm.Parent)
 		c := g.Component(p.decl.Component)
-		waits := !g.IsMachine(c) && (!g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
+		moves := m.after && m.group.units[0].moves
+		waits := !g.IsMachine(c) && (moves || !g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
 		for _, need := range bind.Needs(g, c) {
 			from := slices.DeleteFunc(slices.Clone(exporters[need.Prefix]), func(e int) bool {
-				return !g.Admits(consumers[e], c.Name)
+				return !g.Admits(consumers[e], c.Name) || moves && consumers[e] != nil && o.members[e].example().old
 			})
 			// It serves although the plan starts no exporter: that is in another application, or its exports are kept.
 			given := o.serving[c.Name] > 0 && !slices.ContainsFunc(from, mayServe)

@@ -72,10 +72,12 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 	}
 	o := &orderer{maker: compare(want, have), lines: lines, bridge: want.App.Graph, types: map[string][]string{}}
 	o.countStates()
+	moved := o.movedBindings() // the units take the removals away
 	o.findUnits()
 	if !o.needsOrder() {
 		return compare(want, have).inWaves()
 	}
+	o.stopBeforeMoves(moved)
 	o.findAges()
 	o.findInvariants()
 	o.takeOverWeights()

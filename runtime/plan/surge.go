@@ -23,7 +23,7 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	for _, u := range o.units {
 		root, _, _ := strings.Cut(u.top().path[1:], "/")
 		taken[root] = true
-		if seen[root] || o.countIn(u.before, l.Subject) == 0 || o.countIn(u.after, l.Subject) == 0 {
+		if seen[root] || u.moves || o.countIn(u.before, l.Subject) == 0 || o.countIn(u.after, l.Subject) == 0 {
 			continue
 		}
 		seen[root] = true

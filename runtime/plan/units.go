@@ -22,6 +22,7 @@ type unit struct {
 	keeps         bool
 	replaces      bool   // its machine is undeployed and created again
 	first         bool   // it stops before the model changes
+	moves         bool   // it gets another database, so it must not start with a former exporter
 	surgeOf       string // the instance that it copies
 }
 
@@ -155,7 +156,7 @@ func (f unitFinder) existing(path string, i *model.Instance, u *unit) {
 	}
 	rerun := slices.IndexFunc(f.reruns, func(r rerun) bool { return r.path == path })
 	switch starts := f.want.Resume && unstarted != "" && (!silent || f.status[f.machineOf(path)].SetupFailed); {
-	case rerun >= 0:
+	case rerun >= 0 && (u == nil || !u.replaces):
 		f.newUnit(unit{before: []part{was}, after: []part{is}, first: true, reason: f.reruns[rerun].reason})
 	case u != nil && f.active(path):
 		u.before, u.after = append(u.before, was), append(u.after, is)

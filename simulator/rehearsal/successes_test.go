@@ -181,3 +181,62 @@ func TestChangedBindingRunsTheJob(t *testing.T) {
 		expectRuns(t, w, 2, "1")
 	})
 }
+
+func withURL(app *model.Application, url string) *model.Application {
+	i := model.Find(withVolume(app).Instances, binding)
+	i.Overrides = append(i.Overrides, model.Override{Name: "url", Value: url})
+	return app
+}
+
+// LC-179: after a way back, the job would refuse its database.
+func TestChangedAccountRunsNoJob(t *testing.T) {
+	eachForm(t, func(t *testing.T, f form) {
+		w := startedShop(t, withURL(f.release("1", "/db"), "postgres://ann:a@db/shop"))
+		perform(w, planFor(w, withURL(f.release("1", "/db"), "postgres://bob:b@db/shop")), interruption{})
+		if expectRuns(t, w, 1, "1"); !strings.Contains(held(w, web), "bob") {
+			t.Errorf("the web process holds %s", held(w, web))
+		}
+	})
+}
+
+// LC-175: a user tries a migration on another database, and returns.
+func TestProgramsMeetOnlyTheirOwnDatabase(t *testing.T) {
+	eachForm(t, func(t *testing.T, f form) {
+		for _, trial := range []*model.Application{withURL(f.release("2", "/db"), "postgres://db/trial"), f.release("2", "/db2")} {
+			for _, before := range []string{"settle", "fail start " + job + " 1"} {
+				own := withURL(f.release("1", "/db"), "postgres://db/own")
+				w := startedShop(t, own)
+				play(t, w, before)
+				f.move(t, w, own, plan.Want{App: trial})
+				f.move(t, w, trial, plan.Want{App: own, Back: true})
+				expectRuns(t, w, 3, "1")
+			}
+		}
+	})
+}
+
+// move applies another release with another database. Each changed program starts at most once, after that database.
+func (f form) move(t *testing.T, w *simulator.World, runs *model.Application, want plan.Want) {
+	t.Helper()
+	want.Start, want.Resume, want.Restart = true, true, true
+	changed := []string{job}
+	if f.image {
+		changed = append(changed, web)
+		want.Replace = map[string]plan.Replacement{"/work": {Reason: "its image changed"}, "/web": {Reason: "its image changed"}}
+	}
+	from, p := w.Trace().Len(), plan.Make(want, have(w, runs, nil))
+	perform(w, p, interruption{})
+	moved, started := false, map[string]bool{}
+	for e := range w.Trace().Since(from) {
+		switch {
+		case e.Kind != trace.State:
+		case strings.HasSuffix(e.Path, "/shop"):
+			moved = moved || e.To == "DEPLOYED_STARTED"
+		case !slices.Contains(changed, e.Path):
+		case e.To == "STOPPING" && moved, e.To == "STARTING" && (!moved || started[e.Path]):
+			t.Fatalf("%v, in\n%s", e, p)
+		case e.To == "STARTING":
+			started[e.Path] = true
+		}
+	}
+}
