@@ -165,7 +165,7 @@ func (p *project) withVisitor(change func()) {
 	defer visitor.Wait()
 	defer close(done)
 	visitor.Go(func() {
-		for tick := time.Tick(50 * time.Millisecond); ; {
+		for {
 			if _, err := p.request("/"); err != nil {
 				p.t.Errorf("a request failed during the change: %v", err)
 				return
@@ -173,7 +173,7 @@ func (p *project) withVisitor(change func()) {
 			select {
 			case <-done:
 				return
-			case <-tick:
+			default:
 			}
 		}
 	})

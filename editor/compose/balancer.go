@@ -73,7 +73,9 @@ instance of %s {
 // balancerOf returns the definitions of the balancer in front of a service.
 func (c *conversion) balancerOf(web *service) (graph, instances string) {
 	isTaken := func(name string) bool {
-		return slices.ContainsFunc(c.services, func(s *service) bool { return name == s.instance || name == s.machine || name == s.component })
+		return slices.ContainsFunc(c.services, func(s *service) bool {
+			return name == s.instance || name == s.machine || name == s.component
+		})
 	}
 	machine, component := model.FreeName("BalancerMachine", isTaken), balancerComponents[c.app.Balancer]
 	return fmt.Sprintf(machineText, machine, machineComponent, component),

@@ -42,7 +42,9 @@ func Summary(app *compose.Application) []string {
 	for line := range strings.Lines(b.String()) {
 		lines = append(lines, strings.TrimRight(line, " \n"))
 	}
-	if app.Balancer != compose.NoBalancer {
+	if app.Balancer != compose.NoBalancer && len(app.Data) > 0 {
+		lines = append(lines, string(app.Balancer)+" answers 503 during a change, because a program with volumes gets no copy")
+	} else if app.Balancer != compose.NoBalancer {
 		lines = append(lines, string(app.Balancer)+" keeps the port open during a change (to do without: --balancer none)")
 	}
 	lines = append(lines, bindings(app)...)

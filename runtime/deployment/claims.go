@@ -54,7 +54,7 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 
 // busyPorts refuses the ports of a model with images that other programs of this host have, so that nothing stops in vain.
 func (f *Record) busyPorts(where platform.Provider, c Plan) (blockers []string) {
-	if replacer, is := where.(platform.Replacer); !is || !replacer.SeesFiles() || !f.runsImages() {
+	if replacer, is := where.(platform.Replacer); !is || !replacer.SeesFiles() || !f.runsImages() || len(c.from.Images) == 0 {
 		return nil
 	}
 	if slices.ContainsFunc(c.Before.Statuses, func(st manager.Status) bool { // it may have any port

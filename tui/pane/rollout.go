@@ -100,7 +100,10 @@ func ServingTable(t *theme.Theme, r api.Rehearsal, width int) []string {
 		}
 		widest = max(widest, cell.Width(labels[i]))
 	}
-	lines := []string{"", t.Say("Instances that serve:")}
+	lines := []string{""}
+	if len(rows) > 2 { // those of the times and of the steps
+		lines = append(lines, t.Say("Instances that serve:"))
+	}
 	for i, row := range rows {
 		lines = append(lines, labels[i]+strings.Repeat(" ", widest+2-cell.Width(labels[i]))+row)
 	}

@@ -56,10 +56,6 @@ func describedKeys() map[string]key {
 			value: "${1:90s}", fallback: "60s",
 			does: "How long a stop waits until the importers have dropped the instance. With `0` it does not wait.",
 		},
-		model.KeyReadyTimeout: {
-			value: "${1:20s}", fallback: "5s",
-			does: "How long one check of `ready` may take. Three failures in a row withdraw the instance.",
-		},
 		load.KeyRestart: {
 			value: "${1:" + usual + "}", fallback: usual,
 			values: []string{load.RestartNo, load.RestartOnFailure, usual},
@@ -90,6 +86,10 @@ func recipeKeys(ofImage bool) []key {
 	known[model.KeyStopOrder] = key{
 		value: model.StopMainFirst, fallback: model.StopTogether, values: []string{model.StopTogether, model.StopMainFirst},
 		does: "With `main-first`, only the main process gets the stop signal, so its children can finish.",
+	}
+	known[model.KeyReadyTimeout] = key{
+		value: "${1:20s}", fallback: "5s",
+		does: "How long one check of `ready` may take. Three failures in a row withdraw the instance.",
 	}
 	list := make([]key, 0, len(load.RecipeKeys))
 	for _, name := range load.RecipeKeysOf(ofImage) {

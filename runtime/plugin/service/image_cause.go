@@ -109,10 +109,11 @@ func (want command) fixFor(f cause.Finding) string {
 	switch problem := f.DatabaseProblem(); {
 	case problem == cause.RefusedPassword:
 		return "a database keeps the password of its first start with its data, so use that one, or change it in the database"
-	case problem == cause.MissingTable:
+	case problem == cause.MissingTable && !want.call.View.Policy.Job:
 		return "write a command that creates missing tables, and may run at each start, into a Procfile as release: COMMAND"
 	case problem == cause.NoLocalServer && want.image != nil && len(want.image.Localhost) == 0:
-		return "no database runs on its own machine; add one with roboconf init --needs, and read its address from the variables"
+		return "no database runs on its own machine; " +
+			"add one with roboconf init --needs, and read its address from the variables; .env may still name localhost"
 	}
 	name := f.MissingVariable()
 	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
