@@ -60,6 +60,9 @@ type settings struct {
 	restarts bool
 	// barriers is false only for steps of format 12 or older, which asked by dry runs.
 	barriers bool
+	// expectsStarts is false only for steps up to the first ones of format 13. Their drains and turns overlooked instances
+	// that were about to start.
+	expectsStarts bool
 }
 
 const (
@@ -167,7 +170,7 @@ func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
 		guarded: true, awaitSetup: true, drains: true, brakes: true, takeover: c.Takeover,
-		replays: true, restarts: c.Restarts, barriers: true,
+		replays: true, restarts: c.Restarts, barriers: true, expectsStarts: true,
 	}
 }
 
