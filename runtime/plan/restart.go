@@ -144,7 +144,10 @@ func (m *maker) active(path string) bool {
 		return false
 	}
 	switch s.State {
-	case lifecycle.NotDeployed, lifecycle.Undeploying:
+	case lifecycle.NotDeployed: // its agent may have the request already, with the former version
+		return s.Requested != nil && *s.Requested == lifecycle.DeployedStarted && s.Replay.IsZero() &&
+			m.state[m.machineOf(path)] == lifecycle.DeployedStarted
+	case lifecycle.Undeploying:
 		return false
 	case lifecycle.DeployedStopped, lifecycle.Stopping:
 		return s.Restarting || manager.Broken(s.State, s.Failure)
