@@ -131,17 +131,21 @@ func withoutRetiring(statuses []manager.Status) []manager.Status {
 	return list
 }
 
-// withoutEarlyStarts drops the open requests of the instances that a plan deploys itself. No earlier step waits for them,
-// and their machines may take any time.
+// withoutEarlyStarts drops the open requests of the instances that a plan deploys or removes. No earlier step waits for
+// them, and their machines may take any time.
 func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status {
-	list, starts := slices.Clone(statuses), map[string]bool{}
+	list, starts, removes := slices.Clone(statuses), map[string]bool{}, map[string]bool{}
 	for _, step := range p.Steps {
-		if step.Kind == plan.Start {
+		switch step.Kind {
+		case plan.Start:
 			starts[step.Path] = true
+		case plan.Remove:
+			removes[step.Path] = true
 		}
 	}
 	for k, st := range list {
-		if starts[st.Path] && st.State == lifecycle.NotDeployed {
+		removes[st.Path] = removes[st.Path] || removes[model.Parent(st.Path)]
+		if (starts[st.Path] || removes[st.Path]) && st.State == lifecycle.NotDeployed {
 			list[k].Requested = nil
 		}
 	}
