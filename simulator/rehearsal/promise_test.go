@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/seed"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/simulator"
@@ -44,6 +45,16 @@ func TestPlansKeepTheirPromise(t *testing.T) {
 		})
 	}
 	t.Logf("%d of %d plans promised no interruption", promises, pushes)
+}
+
+func TestRequestedStopOfTheEntryGetsNoPromise(t *testing.T) {
+	s := newStory(t, 1)
+	s.redundant = false
+	s.extras[0].version++
+	s.w.Do(manager.Request{Path: "/front1/it", State: lifecycle.DeployedStopped})
+	if s.push(false) {
+		t.Errorf("the plan promises no interruption:\n%s", &s.log)
+	}
 }
 
 // stateless are the exports of a service whose only instance gets a successor by the default lines.

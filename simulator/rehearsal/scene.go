@@ -119,13 +119,15 @@ func withKeptJobs(statuses []manager.Status) []manager.Status {
 	return list
 }
 
-// withoutRetiring takes the software of a machine that is being undeployed for gone, although it runs until it is drained.
+// withoutRetiring completes the requested stops, and the undeployments of machines. Their software runs only until it is drained.
 func withoutRetiring(statuses []manager.Status) []manager.Status {
 	list, retiring := slices.Clone(statuses), map[string]bool{}
 	for k, st := range list {
 		retiring[st.Path] = st.Machine && st.State == lifecycle.Undeploying
 		if retiring[model.Parent(st.Path)] {
 			retiring[st.Path], list[k].State = true, lifecycle.NotDeployed
+		} else if st.Requested != nil && *st.Requested != lifecycle.DeployedStarted {
+			list[k].State, list[k].Restarting = *st.Requested, false
 		}
 	}
 	return list
