@@ -143,14 +143,16 @@ func (m *maker) active(path string) bool {
 	if s == nil {
 		return false
 	}
+	// Its agent may have the request already, with the former version.
+	starts := s.Requested != nil && *s.Requested == lifecycle.DeployedStarted && s.Replay.IsZero() &&
+		m.state[m.machineOf(path)] == lifecycle.DeployedStarted
 	switch s.State {
-	case lifecycle.NotDeployed: // its agent may have the request already, with the former version
-		return s.Requested != nil && *s.Requested == lifecycle.DeployedStarted && s.Replay.IsZero() &&
-			m.state[m.machineOf(path)] == lifecycle.DeployedStarted
+	case lifecycle.NotDeployed:
+		return starts
 	case lifecycle.Undeploying:
 		return false
 	case lifecycle.DeployedStopped, lifecycle.Stopping:
-		return s.Restarting || manager.Broken(s.State, s.Failure)
+		return starts || s.Restarting || manager.Broken(s.State, s.Failure)
 	}
 	return true
 }
