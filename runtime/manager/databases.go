@@ -144,7 +144,9 @@ func (a *app) loseDatabases(top string, removed bool) {
 		s := a.successes[path]
 		s.databases, s.diskLost = slices.Clone(s.databases), s.diskLost || within(path, top)
 		for k, d := range s.databases {
-			s.databases[k].lost = d.lost || within(d.path, top) && (removed || !d.durable)
+			if within(d.path, top) && (removed || !d.durable) {
+				s.databases[k].lost, s.runs = true, nil
+			}
 			if decl := a.find(d.path); !removed && gone(path) && gone(d.path) && decl != nil && !model.IsStandIn(decl) {
 				s.withheld = true
 			}

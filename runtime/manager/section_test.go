@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -65,4 +66,13 @@ func FuzzApplication(f *testing.F) {
 			step(Do{App: "app", Op: op})
 		}
 	})
+}
+
+func TestSuccessOfFormat13IsRead(t *testing.T) {
+	want := success{releases: []string{"r1"}, covered: 1, databases: []database{{path: "/db", binding: true}}, withheld: true}
+	var got success
+	c := &coder{format: 13, reading: true, words: map[string]string{}, b: []byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02")}
+	if c.success(&got); c.err != nil || len(c.b) > 0 || !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v, %v", got, c.err)
+	}
 }

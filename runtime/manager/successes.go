@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
@@ -17,6 +18,7 @@ type success struct {
 	releases  []string // see releaseOf; in the order of their first success
 	covered   int      // number of those that the present databases do not need
 	databases []database
+	runs      []string // see runOf; also those on databases that its bindings have left since
 	exports   []model.Variable
 	images    []string // of the machines on which importers have started; another image waits for the job itself
 
@@ -26,7 +28,7 @@ type success struct {
 	diskLost   bool   // importers on its own machine wait for its next start, because they may need its files
 }
 
-// keptReleases limits success.releases and success.images.
+// keptReleases limits the lists of a success.
 const keptReleases = 100
 
 // jobsSent is what the agent of a machine has got of the successes.
@@ -48,6 +50,9 @@ func (c *coder) success(s *success) {
 	c.texts(&s.images)
 	c.text(&s.returnedTo)
 	c.flags(&s.returning, &s.withheld, &s.diskLost)
+	if c.format >= 14 {
+		c.texts(&s.runs)
+	}
 }
 
 func (a *app) isJob(i int32) bool { return a.graph.Policy(a.nodes[i].decl.Component).Job }
@@ -66,12 +71,24 @@ func (a *app) releaseOf(i int32, version message.InstanceVersion, values string)
 	return fmt.Sprintf("%08x%08x", files, checksum(cmp.Or(values, a.valuesDigest(i)), a.hostOf(i).image()))
 }
 
+// runOf identifies a release of a job together with the data that it would work on now; "" if these are not known.
+func (a *app) runOf(i int32, release string) string {
+	var data []string
+	for _, d := range a.databasesOf(i) {
+		if d.values == "" {
+			return ""
+		}
+		data = append(data, d.path, d.values)
+	}
+	return release + strings.Join(data, " ")
+}
+
 // skips reports whether the start of a release of a job must not run it.
 func (a *app) skips(i int32, release string) bool {
 	s := a.successes[a.nodes[i].path]
 	at := slices.Index(s.releases, release)
-	return at >= 0 && at < s.covered && (s.returning || s.returnedTo == release) && a.hasDatabases(i, s) &&
-		a.hostOf(i).protocol >= message.SyncProtocol
+	return at >= 0 && (s.returning || s.returnedTo == release) && a.hostOf(i).protocol >= message.SyncProtocol &&
+		(at < s.covered && a.hasDatabases(i, s) || slices.Contains(s.runs, a.runOf(i, release)))
 }
 
 // withSkip marks the start request of a job that must not run.
@@ -116,8 +133,16 @@ func (a *app) succeed(i int32, s success) success {
 			s.exports = append(s.exports, model.Variable{Name: v.Name, Value: v.Value})
 		}
 	}
-	if a.skips(i, release) {
+	if s.returnedTo = ""; a.skips(i, release) {
 		s.returnedTo = release
+	}
+	if !slices.EqualFunc(s.databases, a.databasesOf(i), func(x, y database) bool { return x.path == y.path }) {
+		s.runs = nil // the loss of the former exporters would go unnoticed
+	}
+	if run := a.runOf(i, release); run != "" {
+		s.runs = withRecent(s.runs, run)
+	}
+	if s.returnedTo != "" && a.hasDatabases(i, s) {
 		return s
 	}
 	if !a.hasDatabases(i, s) {
@@ -125,7 +150,7 @@ func (a *app) succeed(i int32, s success) success {
 	}
 	s.releases = withRecent(s.releases, release)
 	s.covered = max(s.covered, slices.Index(s.releases, release)+1)
-	s.databases, s.returnedTo = a.databasesOf(i), ""
+	s.databases = a.databasesOf(i)
 	return s
 }
 

@@ -199,17 +199,33 @@ func TestChangedAccountRunsNoJob(t *testing.T) {
 	})
 }
 
+// LC-177: the former database may have a later schema, which the job would refuse.
+func TestReturnToAFormerDatabaseRunsNoJob(t *testing.T) {
+	eachForm(t, func(t *testing.T, f form) {
+		own, other := withURL(f.release("1", "/db"), "postgres://db/own"), withURL(f.release("1", "/db"), "postgres://db/other")
+		w := startedShop(t, own)
+		perform(w, planFor(w, other), interruption{})
+		w.RestartManager()
+		expectRuns(t, w, 2, "1")
+		back := plan.Want{App: own, Start: true, Resume: true, Restart: true, Back: true}
+		perform(w, plan.Make(back, have(w, other, nil)), interruption{})
+		if expectRuns(t, w, 2, "1"); !strings.Contains(held(w, web), "/own") {
+			t.Errorf("the web process holds %s", held(w, web))
+		}
+	})
+}
+
 // LC-175: a user tries a migration on another database, and returns.
 func TestProgramsMeetOnlyTheirOwnDatabase(t *testing.T) {
 	eachForm(t, func(t *testing.T, f form) {
-		for _, trial := range []*model.Application{withURL(f.release("2", "/db"), "postgres://db/trial"), f.release("2", "/db2")} {
+		for emptied, trial := range []*model.Application{withURL(f.release("2", "/db"), "postgres://db/trial"), f.release("2", "/db2")} {
 			for _, before := range []string{"settle", "fail start " + job + " 1"} {
 				own := withURL(f.release("1", "/db"), "postgres://db/own")
 				w := startedShop(t, own)
 				play(t, w, before)
 				f.move(t, w, own, plan.Want{App: trial})
 				f.move(t, w, trial, plan.Want{App: own, Back: true})
-				expectRuns(t, w, 3, "1")
+				expectRuns(t, w, 2+emptied, "1")
 			}
 		}
 	})
