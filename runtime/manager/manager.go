@@ -63,6 +63,8 @@ type settings struct {
 	// expectsStarts is false only for steps up to the first ones of format 13. Their drains and turns overlooked instances
 	// that were about to start.
 	expectsStarts bool
+	// awaitsExporters is false for such steps too. Their rollouts did not wait for the turns of exporters.
+	awaitsExporters bool
 }
 
 const (
@@ -170,7 +172,7 @@ func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
 		guarded: true, awaitSetup: true, drains: true, brakes: true, takeover: c.Takeover,
-		replays: true, restarts: c.Restarts, barriers: true, expectsStarts: true,
+		replays: true, restarts: c.Restarts, barriers: true, expectsStarts: true, awaitsExporters: true,
 	}
 }
 

@@ -186,6 +186,9 @@ func (m *Manager) awaitOthers(a *app, op Op) progress {
 	var others []int32
 	var waits string
 	below := a.subtree(path, true)
+	if exporter := m.restartingExporter(a, below); exporter != "" {
+		return progress{waits: exporter + " restarts with changed imports"}
+	}
 	for i := range a.nodes {
 		n := &a.nodes[i]
 		same := func(d int32) bool { return a.nodes[d].decl.Component == n.decl.Component }
@@ -210,6 +213,17 @@ func (m *Manager) awaitOthers(a *app, op Op) progress {
 		return progress{}
 	}
 	return progress{waits: "the instances apply their imports"}
+}
+
+// restartingExporter returns an instance whose turn will change the imports of some others; "" for none.
+func (m *Manager) restartingExporter(a *app, list []int32) string {
+	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
+	for i := 0; m.settings.awaitsExporters && a.turns && i < len(a.nodes); i++ {
+		if n := &a.nodes[i]; n.turn != nil && a.reachable(n.host) && slices.ContainsFunc(m.importers(a, int32(i)), listed) {
+			return n.path
+		}
+	}
+	return ""
 }
 
 // leavesService returns an instance that a step takes out of service; "" for none.
