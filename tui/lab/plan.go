@@ -62,13 +62,18 @@ func (r *Run) propose(ctx context.Context, q api.PlanQuery) (live.Plan, error) {
 		return live.Plan{}, err
 	}
 	plan := r.planOf(p, q)
+	r.rehearse(ctx, p, &plan, q.Back && !plan.Ordered)
+	return plan, nil
+}
+
+// rehearse adds the result of a simulation to a plan, which does not depend on it. quick asks only for the visitor.
+func (r *Run) rehearse(ctx context.Context, p api.Plan, plan *live.Plan, quick bool) {
 	if query, wanted := p.RehearsalIn(r.status.Environment); wanted && p.Blocked() == nil {
-		query.Quick = query.Quick || q.Back && !plan.Ordered
+		query.Quick = query.Quick || quick
 		if rehearsal, err := client.Get(ctx, r.c, api.GetRehearsal, query); err == nil {
 			plan.SetRehearsal(rehearsal)
 		}
 	}
-	return plan, nil
 }
 
 // buildAndPlan returns the plan for a query. A return needs no build, because its release has the images.

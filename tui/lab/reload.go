@@ -24,8 +24,11 @@ func (r *Run) ProposeReload(ctx context.Context) (live.Plan, error) {
 	reload := r.planOf(p, q)
 	reload.Same = p.Same
 	reload.Undeploys = slices.ContainsFunc(p.Steps, func(s api.Step) bool {
-		return s.Destroy && s.Do != plan.Stop.String() && upgradeOf(s) == message.UpToDate
+		return s.Loss != "" || s.Destroy && s.Do != plan.Stop.String() && upgradeOf(s) == message.UpToDate
 	})
+	if p.Destroys > 0 {
+		r.rehearse(ctx, p, &reload, true)
+	}
 	return reload, nil
 }
 

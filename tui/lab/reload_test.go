@@ -1,16 +1,20 @@
 package lab
 
 import (
+	"context"
+	"encoding/json"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/plan/visit"
 )
 
 // Saved files mark the instances that a reload would upgrade, until the manager has other files.
@@ -48,5 +52,21 @@ func TestFailureIsNotedOnce(t *testing.T) {
 	}
 	if !slices.Equal(problems, []bool{true, false, false, true}) {
 		t.Errorf("the timeline: %+v", r.entries)
+	}
+}
+
+// A save restarts without a question, unless that can lose data. The question begins with what visitors will see.
+func TestReloadAsksBeforeALoss(t *testing.T) {
+	for _, loss := range []string{"", "another database"} {
+		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
+			text, _ := json.Marshal(api.Plan{Doable: 1, Destroys: 1, Steps: []api.Step{{Do: "restart", Destroy: true, Loss: loss}}})
+			if r.Endpoint == api.GetRehearsal.Endpoint {
+				text, _ = json.Marshal(api.Rehearsal{Quick: true, Visitor: &visit.Result{Interrupted: true}})
+			}
+			return take(text)
+		}}}
+		if p, err := r.ProposeReload(t.Context()); err != nil || p.Undeploys != (loss != "") || p.Timeline.Visitor == nil {
+			t.Errorf("%q: %+v, %v", loss, p, err)
+		}
 	}
 }
