@@ -227,7 +227,7 @@ func (c *coder) settings(s *settings) {
 	c.text(&s.domain)
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
 	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains, &s.brakes, &restored,
-		&s.replays, &s.restarts, &s.barriers, &s.expectsStarts, &s.awaitsExporters)
+		&s.replays, &s.restarts, &s.barriers, &s.anticipates)
 	if restored {
 		c.takeover(&s.takeover)
 	}

@@ -63,7 +63,7 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 	outside := false
 	for _, i := range a.below(top) {
 		n := &a.nodes[i]
-		exports := a.mayExport(i) || m.settings.expectsStarts && a.aboutToStart(i)
+		exports := a.mayExport(i) || m.settings.anticipates && a.aboutToStart(i)
 		if exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
 			o, external := a.offerOf(i)
 			offers, outside = append(offers, o), outside || external

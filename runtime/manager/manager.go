@@ -60,11 +60,9 @@ type settings struct {
 	restarts bool
 	// barriers is false only for steps of format 12 or older, which asked by dry runs.
 	barriers bool
-	// expectsStarts is false only for steps up to the first ones of format 13. Their drains and turns overlooked instances
-	// that were about to start.
-	expectsStarts bool
-	// awaitsExporters is false for such steps too. Their rollouts did not wait for the turns of exporters.
-	awaitsExporters bool
+	// anticipates is false only for steps of format 13 or older. They overlooked instances that were about to start, and
+	// the turns of exporters.
+	anticipates bool
 }
 
 const (
@@ -172,7 +170,7 @@ func (c Config) settings() settings {
 	return settings{
 		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
 		guarded: true, awaitSetup: true, drains: true, brakes: true, takeover: c.Takeover,
-		replays: true, restarts: c.Restarts, barriers: true, expectsStarts: true, awaitsExporters: true,
+		replays: true, restarts: c.Restarts, barriers: true, anticipates: true,
 	}
 }
 

@@ -218,7 +218,7 @@ func (m *Manager) awaitOthers(a *app, op Op) progress {
 // restartingExporter returns an instance whose turn will change the imports of some others; "" for none.
 func (m *Manager) restartingExporter(a *app, list []int32) string {
 	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
-	for i := 0; m.settings.awaitsExporters && a.turns && i < len(a.nodes); i++ {
+	for i := 0; m.settings.anticipates && a.turns && i < len(a.nodes); i++ {
 		if n := &a.nodes[i]; n.turn != nil && a.reachable(n.host) && slices.ContainsFunc(m.importers(a, int32(i)), listed) {
 			return n.path
 		}
