@@ -76,15 +76,18 @@ func (o *orderer) defaultLines(moves []search.Move) (lines []rollout.Line) {
 	return lines
 }
 
-// countStates fills o.serving and o.rolling.
+// countStates fills o.serving, o.rolling and o.staying.
 func (o *orderer) countStates() {
-	o.serving, o.rolling = map[string]int{}, map[string]int{}
+	o.serving, o.rolling, o.staying = map[string]int{}, map[string]int{}, map[string]int{}
 	for _, s := range o.have.Statuses {
 		if s.Machine || !o.serves(s.Path) {
 			continue
 		}
 		if o.serving[s.Component]++; o.restarted(s.Path) || o.replaces(o.machineOf(s.Path)) {
 			o.rolling[s.Component]++
+		}
+		if !o.goes(s.Path) {
+			o.staying[s.Component]++
 		}
 	}
 }
@@ -95,12 +98,13 @@ func (o *orderer) relievesLast(p part) bool {
 	return o.serving[c] == 1 && o.rolling[c] == 1 && o.hasDefaults(c)
 }
 
-// awaited returns why the upgrades of its component wait for an instance that starts by itself; "" if they do not. A
+// awaited returns why the changes of its component wait for an instance that starts by itself; "" if they do not. A
 // version that broke one instance then does not reach the next before that one runs again.
 func (o *orderer) awaited(s *manager.Status) string {
 	waits := "; the others of " + s.Component + " wait until it runs"
+	succeedsAll := o.serving[s.Component] > 0 && o.staying[s.Component] == 0 && s.Failure == nil
 	switch {
-	case o.rolling[s.Component] == 0 || o.upgraded[s.Path]:
+	case o.rolling[s.Component] == 0 && !succeedsAll || o.upgraded[s.Path]:
 	case !o.want.Live && !o.hasDefaults(s.Component) && (o.want.AtOnce || s.Failure != nil):
 	case retrying(*s):
 		return "it keeps failing" + waits

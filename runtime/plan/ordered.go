@@ -20,6 +20,7 @@ type orderer struct {
 	units  []*unit
 
 	serving, rolling map[string]int // by component: the instances that serve, and those of them that restart
+	staying          map[string]int // those of the serving ones that are not removed
 
 	types         map[string][]string     // cache of typesOf
 	changing      map[string]bool         // the components whose instances have an age

@@ -140,7 +140,7 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 // active reports whether an instance is deployed or being deployed, and no user has stopped it.
 func (m *maker) active(path string) bool {
 	s := m.status[path]
-	if s == nil {
+	if s == nil || m.state[m.machineOf(path)] == lifecycle.Undeploying {
 		return false
 	}
 	// Its agent may have the request already, with the former version.

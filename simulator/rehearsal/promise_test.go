@@ -27,7 +27,10 @@ var seeds = flag.Int("seeds", 100, "number of the stories of TestPlansKeepTheirP
 func TestPlansKeepTheirPromise(t *testing.T) {
 	t.Parallel()
 	pushes, promises, count := 0, 0, *seeds
-	pinned := []uint64{46, 112, 349, 486, 698, 1143, 1328, 1387, 1406, 1483, 2561, 11182, 14106, 15721, 34058, 34669, 34792, 43989, 45783}
+	pinned := []uint64{
+		46, 112, 349, 486, 698, 1143, 1328, 1387, 1406, 1483, 2561,
+		11182, 14106, 15721, 34058, 34669, 34792, 43989, 45783, 70892, 75719,
+	}
 	if count == 1 {
 		pinned = nil
 	} else if testing.Short() {
