@@ -422,7 +422,8 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 		if err == nil && (seen.Phase == target.Stopped || seen.Phase == target.Creating) {
 			started = true
 			o := w.observed(ctx, m, h)
-			o.Made = true
+			o.Made, o.Limits = true, cmp.Or(o.Limits, target.DefaultLimits())
+			o.Limits.Missing = lookPause // it was just seen, and the next query waits for this one
 			if _, err := target.Converge(ctx, handler, spec, target.Up, o); err != nil && ctx.Err() == nil {
 				w.log.Warn("start a machine again", "app", m.App, "instance", m.Path, "error", h.mask(words(err)))
 			}

@@ -273,6 +273,24 @@ func TestMachineThatEndsBeforeItsFirstHeartbeatIsStartedAgain(t *testing.T) {
 	})
 }
 
+// Only a new machine may be missing from the lists of its target for minutes.
+func TestMachineThatIsDeletedDuringItsRestartIsReported(t *testing.T) {
+	within(t, fake.Script{Boot: time.Second}, func(ctx context.Context, b *bench, infra *fake.Infra) {
+		made := vm("/a", 1)
+		b.create(ctx, made)
+		settle()
+		infra.Kill(b.key(made), target.Stopped, "docker stop")
+		b.missed.Store(true)
+		b.query(ctx, made)
+		synctest.Wait()
+		infra.Kill(b.key(made), target.Absent, "")
+		time.Sleep(longestPause)
+		if told := strings.Join(b.told(), "\n"); !strings.Contains(told, fmt.Sprintf("Running:%v", manager.NotRunning)) {
+			t.Errorf("the manager is told:\n%s", told)
+		}
+	})
+}
+
 func TestNobodyRepeatsASecret(t *testing.T) { // TG-161
 	within(t, fake.Script{}, func(ctx context.Context, b *bench, _ *fake.Infra) {
 		b.secret = func(string) (string, error) { return `hunter2 "x"`, nil }
