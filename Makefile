@@ -8,11 +8,11 @@ export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 # Programs have the time of their commit, whatever go env says: it decides which one replaces a manager.
 BUILD   := go build -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
-# RACEFLAGS are also those of internal/testrun. Reports of races need no DWARF, which takes an eighth of the compilation.
+# RACEFLAGS are also those of internal/testing/testrun. Reports of races need no DWARF, which takes an eighth of the compilation.
 RACEFLAGS := -race -gcflags=all=-dwarf=false
 # TIMES=1 prints the times of the packages and of the slowest tests.
 TIMES ?=
-TESTRUN := go run ./internal/testrun $(if $(TIMES),-times)
+TESTRUN := go run ./internal/testing/testrun $(if $(TIMES),-times)
 # PACKAGES and TESTFLAGS select tests: make test PACKAGES=./model/... TESTFLAGS='-run Format -v'
 PACKAGES ?=
 TESTFLAGS ?=
@@ -28,9 +28,9 @@ FUZZTIME ?= 20s
 # the network of this host, so it must not meet Podman in e2e/deployment.
 E2E := ./e2e/cli ./e2e/swarm ./e2e/...
 # SAMPLED are the packages in which -short selects a fixed sample of the cases.
-SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l -e 'testing\.Short()' -e 'seed\.Sample' -- '*_test.go' ':!e2e' ':!internal/archtest'))))
+SAMPLED = $(addprefix ./,$(sort $(dir $(shell git grep -l -e 'testing\.Short()' -e 'seed\.Sample' -- '*_test.go' ':!e2e' ':!internal/testing/archtest'))))
 # DOCUMENTED are the packages whose tests named Fresh hold a generated document.
-DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/archtest ./internal/targetkeys ./runtime/api ./simulator/scenario ./tui
+DOCUMENTED := ./cmd/roboconf ./editor/compose ./internal/testing/archtest ./internal/config/targetkeys ./runtime/api ./simulator/scenario ./tui
 # CATALOGUE has the table of findings, which the documents are made from.
 CATALOGUE := ./model/diag
 
@@ -139,7 +139,7 @@ fuzz: ## run every fuzz target for FUZZTIME
 	done
 
 golden: ## rewrite the golden files; read the difference before you commit it
-	go test $$(git grep -l internal/golden -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|') -update
+	go test $$(git grep -l internal/testing/golden -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|') -update
 	git diff --stat
 
 audit: ## look for known vulnerabilities in what we depend on; needs the network

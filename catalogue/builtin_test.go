@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // Applications lock the content of a version, so a built-in package that changes needs a new one. The golden file

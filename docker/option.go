@@ -10,7 +10,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/moby/moby/api/types/container"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
 // contained lists the options that affect only the container itself, such as limits and names. All others may give

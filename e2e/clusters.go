@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // The needs of the test beds in clustertest. Kubernetes is not in [Needs], because make e2e does not use it.

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // Need is something outside of this repository that tests use.

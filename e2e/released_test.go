@@ -10,7 +10,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // Commits name the versions in docs/compatibility.md, so a clone must have each of them. A commit that was rebased

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/catalogue"
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/packages"
 )
 

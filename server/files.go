@@ -17,7 +17,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd/template"

@@ -8,7 +8,7 @@ import (
 	"os"
 	"sync"
 
-	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/internal/sys/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )

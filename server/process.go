@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/internal/sys/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"

@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 tier() {
 	local name=$1 line
 	shift
-	go run ./internal/testrun "$@" 2>&1 | while IFS= read -r line; do printf '%-4s | %s\n' "$name" "$line"; done
+	go run ./internal/testing/testrun "$@" 2>&1 | while IFS= read -r line; do printf '%-4s | %s\n' "$name" "$line"; done
 }
 
 replay=${ROBOCONF_SEED:-}

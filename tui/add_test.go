@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/golden"
 	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/tui"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	envfile "github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/setup"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // The screen in the README is up to date. "make generate" updates it.

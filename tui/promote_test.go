@@ -10,8 +10,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/roboconf/workbench/internal/golden"
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	envfile "github.com/roboconf/workbench/runtime/environment"

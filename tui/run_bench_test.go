@@ -12,7 +12,7 @@ import (
 	"github.com/charmbracelet/colorprofile"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/screen"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/tuitest"
 )

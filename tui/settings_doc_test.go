@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/tui/settings"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/tui"
 )
 

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // A change first writes its new files and copies of the old ones into the folder staging, then a journal that lists them.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // The program stays small, with one foreign module: a user sees every change of the list.

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/catalogue"
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/gen"
 )
 
 // BenchmarkCheck is a cold check of an application with recipe folders, with its report, process start left out.

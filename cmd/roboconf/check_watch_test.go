@@ -9,8 +9,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 const (

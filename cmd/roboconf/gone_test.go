@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // An environment that is deployed stays listed when its file is gone, with what to do.

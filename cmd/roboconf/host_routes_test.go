@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"

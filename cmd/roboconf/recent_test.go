@@ -6,7 +6,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/tui"
 )

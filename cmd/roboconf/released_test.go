@@ -17,8 +17,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/roboconf/workbench/internal/clitest"
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // Where the released versions wrote their data: the folder with all folders of the user, and the name of the host.

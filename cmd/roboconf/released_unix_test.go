@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // The workbench opens an application as an earlier version left it: its files, the one in front, the cursor, the settings.

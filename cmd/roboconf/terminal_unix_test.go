@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 )
 

@@ -30,9 +30,9 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/seed"
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/seed"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/runtime/broker"

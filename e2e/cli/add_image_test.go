@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // add app makes an image of a program in the folder of its model. Its only web process is replaced under load.

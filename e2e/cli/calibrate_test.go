@@ -12,7 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/history"
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"

@@ -16,8 +16,8 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/editor/text"
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/page"
 )
 

@@ -18,9 +18,9 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/freeport"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/sys/freeport"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"

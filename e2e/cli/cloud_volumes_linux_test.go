@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/ec2test"
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 

@@ -12,9 +12,9 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/freeport"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/sys/freeport"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // savePage saves the files of a page of the manual in a folder, and returns its blocks of commands.

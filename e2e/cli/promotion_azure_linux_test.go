@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e/hosttest"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target/azure/azuretest"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/runtime/environment"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // looksWithoutChange changes program, targets and settings of a deployment with a manager on another host. Commands

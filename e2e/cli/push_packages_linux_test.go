@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/hosttest"
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // emptyRepository gives a host one repository, on its own disk.

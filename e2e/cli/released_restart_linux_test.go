@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // A failed stop recipe ends up --restart as it did in the released program: with 2, before the second instance.

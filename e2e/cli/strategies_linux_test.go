@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
 // strategy writes the rollout file.

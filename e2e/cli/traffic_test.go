@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // clients is how many requests are open at any time.

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/seed"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/seed"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/target"
 )

@@ -24,7 +24,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // The variables that name the folder of a running bed. Tests then use it and start none.

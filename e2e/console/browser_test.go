@@ -26,7 +26,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 var pictures = flag.String("pictures", "", "write a screenshot of each view into this folder")

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/ec2test"
 	"github.com/roboconf/workbench/e2e/hosttest"
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/cloud"

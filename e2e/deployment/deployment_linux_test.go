@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"

@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // A base image without a registry: made of the packages of this host. A shell, awk (an alternative of dpkg) and dpkg

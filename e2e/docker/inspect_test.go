@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e/ec2test"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 	"github.com/roboconf/workbench/runtime/target/ec2"

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/ec2test"
-	"github.com/roboconf/workbench/internal/javaprops"
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // lamp returns a copy of the sample.

@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/e2e/clustertest"
 	"github.com/roboconf/workbench/e2e/clustertest/story"
 	"github.com/roboconf/workbench/e2e/hosttest"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"

@@ -20,8 +20,8 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/floatingips"
 	"github.com/gophercloud/gophercloud/v2/pagination"
 
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/openstack"
 	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"

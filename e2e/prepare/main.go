@@ -16,7 +16,7 @@ import (
 	"syscall"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 func main() {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 func newShop(t testing.TB) *project {

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // compared is a project with a Dockerfile as the guides of Docker write it.

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // The program has a debugger too, and the agent cannot simply read the descriptors of its user.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/e2e"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 	"github.com/roboconf/workbench/runtime/bus"
 )

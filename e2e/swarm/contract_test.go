@@ -20,7 +20,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	handler "github.com/roboconf/workbench/docker/swarm"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/targettest"

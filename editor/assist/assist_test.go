@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/editor/assist/settings"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/samples"
 )

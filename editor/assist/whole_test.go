@@ -6,7 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/assist"
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/samples"

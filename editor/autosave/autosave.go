@@ -21,8 +21,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/filelock"
 	"github.com/roboconf/workbench/internal/sorting"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/model/source"
 )
 

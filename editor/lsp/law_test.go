@@ -18,8 +18,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 	"github.com/roboconf/workbench/editor/lsp/rpc"
-	"github.com/roboconf/workbench/internal/gen"
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/gen"
+	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/samples"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 	"github.com/roboconf/workbench/editor/lsp/rpc"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // If the client does not watch files, the server does, and publishes changes of other programs. The test uses real

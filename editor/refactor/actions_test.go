@@ -9,7 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/refactor"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"

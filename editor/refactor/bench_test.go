@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/editor/refactor"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/model/load"
 )
 

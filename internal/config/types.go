@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/roboconf/workbench/internal/sshurl"
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/sshurl"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/scalar"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/roboconf/workbench/internal/gen"
 	"github.com/roboconf/workbench/internal/readahead"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/internal/sys/daemon"
 )
 
 var reference = regexp.MustCompile(`\$\{(secret|env|file|exec|sealed):([^}]*)\}`)

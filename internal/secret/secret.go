@@ -17,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
 // Store is a store of secrets. Its folder may be missing, then it is empty.

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/parallel"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/runtime/message"

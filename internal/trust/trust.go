@@ -18,7 +18,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
 // Use is a line of a model that uses the user's host during a deployment.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/autosave"
 	"github.com/roboconf/workbench/editor/watch"
-	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/settings"

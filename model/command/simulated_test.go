@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/seed"
 )
 
 // After random instructions, the sorted lists of paths contain exactly the instances.

@@ -3,7 +3,7 @@ package decl_test
 import (
 	"testing"
 
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/syntax"
 )

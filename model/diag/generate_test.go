@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // The constants and the table of codes are those that the heads of the pages describe. With -update they are written.

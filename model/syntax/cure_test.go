@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 )
 
 // fixed applies the first fix of the first error; "" if there is none.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // Formatting testdata/crooked.* returns testdata/canonical.*, which are the style guide.

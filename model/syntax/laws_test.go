@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/gen"
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/gen"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )

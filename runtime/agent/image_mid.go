@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/roboconf/workbench/internal/jsoncodec"
+	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/agentd/journal"
 	"github.com/roboconf/workbench/runtime/bus"

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/agentd/journal"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"

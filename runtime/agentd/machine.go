@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/boot"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/runtime/message"
 )
 

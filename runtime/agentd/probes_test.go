@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/agentd/agentdtest"

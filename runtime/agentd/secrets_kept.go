@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/secretenv"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/message"
 )

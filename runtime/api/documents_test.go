@@ -17,7 +17,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/invopop/jsonschema"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )

@@ -14,8 +14,8 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/build/mirrors"

@@ -15,9 +15,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/notify/mail"
+	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/internal/webhook"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"

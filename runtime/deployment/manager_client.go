@@ -8,8 +8,8 @@ import (
 	"io/fs"
 	"time"
 
-	"github.com/roboconf/workbench/internal/filelock"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/platform"

@@ -15,10 +15,10 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/filelock"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sorting"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/environment"

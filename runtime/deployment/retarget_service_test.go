@@ -3,7 +3,7 @@ package deployment
 import (
 	"testing"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
 // Otherwise a port would stay public after the target has stopped saying so.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/internal/config"
-	"github.com/roboconf/workbench/internal/javaprops"
-	"github.com/roboconf/workbench/internal/jsonfile"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"

@@ -8,7 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"

@@ -17,10 +17,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/internal/config"
-	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"

@@ -1,6 +1,6 @@
 package environment
 
-import "github.com/roboconf/workbench/internal/sshurl"
+import "github.com/roboconf/workbench/internal/config/sshurl"
 
 // Host is where a manager runs.
 type Host struct {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/golden"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"

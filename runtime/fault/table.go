@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/phrase"
+	"github.com/roboconf/workbench/internal/codec/phrase"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 )

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/mail"
-	"github.com/roboconf/workbench/internal/webhook"
+	"github.com/roboconf/workbench/internal/notify/mail"
+	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/webhook"
+	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"

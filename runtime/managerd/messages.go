@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/mail"
-	"github.com/roboconf/workbench/internal/webhook"
+	"github.com/roboconf/workbench/internal/notify/mail"
+	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"

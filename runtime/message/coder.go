@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/jsoncodec"
+	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/jsoncodec"
+	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 )
 
 // The values of Error.Reason. A dead letter has them as its label.

@@ -1,7 +1,7 @@
 package message
 
 import (
-	"github.com/roboconf/workbench/internal/jsoncodec"
+	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/jsoncodec"
+	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )

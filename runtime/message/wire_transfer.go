@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/jsoncodec"
+	"github.com/roboconf/workbench/internal/codec/jsoncodec"
 )
 
 // The log levels, from the least to the most output.

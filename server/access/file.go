@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/roboconf/workbench/internal/jsonfile"
+	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/runtime/api"
 )
 

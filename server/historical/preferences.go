@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/internal/config"
-	"github.com/roboconf/workbench/internal/jsonfile"
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/textfile"

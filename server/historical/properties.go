@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/javaprops"
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/target"
 )

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
 // certificate is a certificate in files. They are read again each minute, so that a renewal needs no restart.

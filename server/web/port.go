@@ -20,7 +20,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/runtime/api"
 )
 

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/roboconf/workbench/internal/jsonfile"
+	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/server/access"
 )

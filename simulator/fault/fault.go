@@ -4,7 +4,7 @@
 package fault
 
 import (
-	"github.com/roboconf/workbench/internal/phrase"
+	"github.com/roboconf/workbench/internal/codec/phrase"
 	"github.com/roboconf/workbench/runtime/fault"
 )
 

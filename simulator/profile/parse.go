@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/roboconf/workbench/internal/profiletext"
+	"github.com/roboconf/workbench/internal/config/profiletext"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 

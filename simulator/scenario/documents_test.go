@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
-	"github.com/roboconf/workbench/internal/phrase"
+	"github.com/roboconf/workbench/internal/codec/phrase"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/operation"

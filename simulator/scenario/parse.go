@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/roboconf/workbench/internal/phrase"
+	"github.com/roboconf/workbench/internal/codec/phrase"
 	"github.com/roboconf/workbench/model/textfile"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 )
 
 // components is the size of what is checked.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // shop returns an application in three tiers. Machines contain servers, and servers contain web applications.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/rabbittest"
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/bus"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/clustertest"
-	"github.com/roboconf/workbench/internal/clitest"
+	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/runtime/api"
 )
 

@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e/clustertest"
-	"github.com/roboconf/workbench/internal/clitest"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"

@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
 )

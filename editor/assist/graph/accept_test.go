@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/internal/gen"
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/gen"
+	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/syntax"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/source"
 )
 

@@ -3,7 +3,7 @@ package graph
 import (
 	"strings"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/syntax"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/source"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
 )

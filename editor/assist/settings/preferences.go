@@ -2,7 +2,7 @@ package settings
 
 import (
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
 // Preferences is the language of .roboconf/preferences.properties: e-mail, and limits of rules.

@@ -14,7 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/roboconf/workbench/editor/detect"
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // Run describes each project testdata/NAME.txtar, and compares the result with testdata/NAME.golden. The project must

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/roboconf/workbench/internal/wal"
+	"github.com/roboconf/workbench/internal/codec/wal"
 )
 
 // A file consists of a header and records. The first byte of a record is its kind.

@@ -7,7 +7,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/runtime/broker"
 )
 

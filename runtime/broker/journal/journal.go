@@ -16,8 +16,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/roboconf/workbench/internal/filelock"
-	"github.com/roboconf/workbench/internal/wal"
+	"github.com/roboconf/workbench/internal/codec/wal"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // Options configures a journal.

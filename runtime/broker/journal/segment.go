@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/wal"
+	"github.com/roboconf/workbench/internal/codec/wal"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
 // magic is the start of each segment. Its last byte is the format version.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/seed"
 )
 
 // taker consumes as many messages as it has room for.

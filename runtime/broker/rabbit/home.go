@@ -14,8 +14,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/freeport"
 )
 
 // Names inside the folder.

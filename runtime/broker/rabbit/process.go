@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // child is a child process in its own process group, so that Ctrl-C in a terminal does not reach it.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 

@@ -16,8 +16,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // The files of a snapshot. Those with another format need another name; one that cannot be read counts as empty.

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/seed"
 )
 
 // tags is a channel that checks the acknowledgements that it gets.

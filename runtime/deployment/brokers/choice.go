@@ -14,7 +14,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/daemon"
+	"github.com/roboconf/workbench/internal/sys/daemon"
 	"github.com/roboconf/workbench/runtime/bus"
 )
 

@@ -10,8 +10,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/bus"
 )
 

@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/freeport"
 	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fault"

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform/price"

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
 )

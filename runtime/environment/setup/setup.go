@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"

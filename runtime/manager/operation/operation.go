@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/roboconf/workbench/internal/phrase"
+	"github.com/roboconf/workbench/internal/codec/phrase"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config"
-	"github.com/roboconf/workbench/internal/mail"
-	"github.com/roboconf/workbench/internal/targetkeys"
-	"github.com/roboconf/workbench/internal/webhook"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/notify/mail"
+	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/manager"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/mail"
+	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 

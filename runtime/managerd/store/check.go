@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
-	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // ErrDamaged means that the file of the store cannot be used, because it is incomplete or was changed by another

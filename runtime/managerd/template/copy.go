@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/sources"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/image"

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/roboconf/workbench/internal/javaprops"
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/join"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/internal/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/api"

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
 // valid is how long a token may be used for the first time, also if the manager does not wait for its machine.

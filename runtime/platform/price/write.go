@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/seed"
+	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/runtime/agent"

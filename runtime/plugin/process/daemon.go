@@ -5,7 +5,7 @@ import (
 	"os/exec"
 	"time"
 
-	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 

@@ -16,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/internal/boot"
-	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/internal/sys/boot"
+	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"os"
 
-	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/internal/boot"
-	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/internal/sys/boot"
+	"github.com/roboconf/workbench/internal/sys/procmark"
 )
 
 // marking is held while this process has the mark of a child, which inherits it.

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/internal/sys/procmark"
 )
 
 var errNoImages = errors.New("only Linux runs the programs of images")

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/internal/boot"
+	"github.com/roboconf/workbench/internal/sys/boot"
 )
 
 // member is an entry of the process table (proc_pid_stat(5)).

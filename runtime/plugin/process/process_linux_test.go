@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/freeport"
+	"github.com/roboconf/workbench/internal/sys/freeport"
 )
 
 // bed is a relay with its target.

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/procmark"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/sys/procmark"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fsm"

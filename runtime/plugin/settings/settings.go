@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/lifecycle"

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // refusing returns an address of this machine that refuses connections: its socket does not listen.

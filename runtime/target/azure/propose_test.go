@@ -17,7 +17,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure/azuretest"
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"

@@ -1,7 +1,7 @@
 package cloud
 
 import (
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/daemon"
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/sys/daemon"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

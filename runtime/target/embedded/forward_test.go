@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // bufferedPipe is net.Pipe with a buffer in one direction, because both sides of SSH begin by writing.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

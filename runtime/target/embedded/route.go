@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
 // defaultAccount is tried where a target names no account.

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/boot"
-	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/boot"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

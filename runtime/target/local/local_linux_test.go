@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/boot"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/sys/boot"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/roboconf/workbench/internal/boot"
+	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

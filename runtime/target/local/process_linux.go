@@ -9,7 +9,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/roboconf/workbench/internal/procmark"
+	"github.com/roboconf/workbench/internal/sys/procmark"
 )
 
 // inspect returns one process without its environment.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/roboconf/workbench/internal/filelock"
+	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // errUnsupported is returned by every operation on a machine on other systems.

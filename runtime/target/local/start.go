@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
-	"github.com/roboconf/workbench/internal/boot"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

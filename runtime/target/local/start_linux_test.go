@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 // Another version of the agent may be installed in another place, and the old one removed: the machine continues with

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"github.com/roboconf/workbench/internal/javaprops"
+	"github.com/roboconf/workbench/internal/codec/javaprops"
 )
 
 // properties parses Java properties (TG-42). If a key occurs twice, the last value is used.

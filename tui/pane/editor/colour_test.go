@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"

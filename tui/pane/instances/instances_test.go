@@ -9,7 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"

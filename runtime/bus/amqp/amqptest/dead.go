@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/freeport"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/sys/freeport"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/bus/bustest"

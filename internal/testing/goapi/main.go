@@ -1,6 +1,6 @@
 // Command goapi lists the exported names of the packages that are offered as a library.
 //
-//	go run ./internal/goapi [DIR]
+//	go run ./internal/testing/goapi [DIR]
 //
 // DIR is a checkout of the module, by default the current folder. Each line is a package and one name with its type: a constant, a
 // variable, a function, a type, a field or a method. A line of an earlier version that is missing breaks the programs that use it.

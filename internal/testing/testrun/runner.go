@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 const (

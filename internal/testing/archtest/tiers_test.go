@@ -74,14 +74,14 @@ func TestSeedsAreFixed(t *testing.T) {
 		chance := imports(f, "math/rand/v2") || imports(f, "math/rand")
 		eachCall(f, func(on, method string, at token.Pos) {
 			if chance && on == "rand" && !strings.HasPrefix(method, "New") {
-				t.Errorf("%s:%d: rand.%s differs in each run: use internal/seed", name, line(at), method)
+				t.Errorf("%s:%d: rand.%s differs in each run: use internal/testing/seed", name, line(at), method)
 			}
 		})
 		ast.Inspect(f, func(n ast.Node) bool {
 			if method, ok := n.(*ast.SelectorExpr); ok && chance && strings.HasPrefix(method.Sel.Name, "Unix") {
 				if call, ok := method.X.(*ast.CallExpr); ok {
 					if now, ok := call.Fun.(*ast.SelectorExpr); ok && now.Sel.Name == "Now" {
-						t.Errorf("%s:%d: a number from the clock differs in each run: use internal/seed", name, line(n.Pos()))
+						t.Errorf("%s:%d: a number from the clock differs in each run: use internal/testing/seed", name, line(n.Pos()))
 					}
 				}
 			}
@@ -94,12 +94,12 @@ func TestSeedsAreFixed(t *testing.T) {
 func TestOneWayToWait(t *testing.T) {
 	const paced = "e2e/broker/crowd/readers_test.go" // a benchmark whose load has the rate of the console
 	for name, f := range testFiles(t) {
-		if imports(f, "testing/synctest") || path.Dir(name) == "internal/wait" || name == paced {
+		if imports(f, "testing/synctest") || path.Dir(name) == "internal/testing/wait" || name == paced {
 			continue
 		}
 		eachCall(f, func(on, method string, at token.Pos) {
 			if on == "time" && (method == "NewTicker" || method == "Tick") {
-				t.Errorf("%s:%d: a test polls: use internal/wait", name, line(at))
+				t.Errorf("%s:%d: a test polls: use internal/testing/wait", name, line(at))
 			}
 		})
 	}

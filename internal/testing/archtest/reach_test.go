@@ -5,23 +5,23 @@ const (
 	language = `
 		model model/measure model/source model/textfile model/near model/diag model/syntax model/tint
 		model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe
-		model/external model/image model/packages model/check model/page internal/i18n internal/targetkeys internal/config internal/sshurl
-		internal/profiletext mvdan.cc/sh/v3 model/cron model/job model/rollout github.com/netresearch/go-cron `
+		model/external model/image model/packages model/check model/page internal/i18n internal/config/targetkeys internal/config internal/config/sshurl
+		internal/config/profiletext mvdan.cc/sh/v3 model/cron model/job model/rollout github.com/netresearch/go-cron `
 	scripts = `
 		model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
 		model/measure model/probe runtime/manager/reaction runtime/manager/schedule model/job model/cron
 		runtime/barrier model/properties model/rollout model/bind github.com/netresearch/go-cron `
 	machines = scripts + `
-		runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager
-		runtime/explain internal/phrase runtime/manager/operation `
+		runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager
+		runtime/explain internal/codec/phrase runtime/manager/operation `
 	world = language + machines + `
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
 		simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/plan/... `
 	values = `
-		internal/javaprops internal/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
+		internal/codec/javaprops internal/codec/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
 	settings = `
 		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties
-		internal/i18n internal/targetkeys internal/config internal/sshurl model/rollout `
+		internal/i18n internal/config/targetkeys internal/config internal/config/sshurl model/rollout `
 	probing = "model/measure runtime/probe runtime/probe/... "
 	yaml    = `
 		github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections
@@ -29,36 +29,36 @@ const (
 		github.com/opencontainers/go-digest github.com/santhosh-tekuri/jsonschema/v6 github.com/sirupsen/logrus
 		github.com/xhit/go-str2duration/v2 go.yaml.in/yaml/v4 golang.org/x/sync golang.org/x/sys golang.org/x/text `
 	conversion = yaml + `
-		editor/compose editor/detect/... editor/merge internal/gitfiles internal/javaprops
+		editor/compose editor/detect/... editor/merge internal/gitfiles internal/codec/javaprops
 		github.com/Masterminds/semver/v3 github.com/pelletier/go-toml/v2 golang.org/x/mod `
 	engine = `
 		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
-	clouds = "runtime/target runtime/target/cloud internal/targetkeys internal/i18n model model/diag model/source "
+	clouds = "runtime/target runtime/target/cloud internal/config/targetkeys internal/i18n model model/diag model/source "
 	system = `
-		internal/atomicfile internal/boot internal/daemon internal/filelock internal/freeport internal/secretenv
-		internal/procmark internal/shellword internal/wal `
+		internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock internal/sys/freeport internal/secretenv
+		internal/sys/procmark internal/shellword internal/codec/wal `
 	sourceParts = `
-		internal/sources internal/gitfiles internal/parallel internal/trust internal/jsoncodec runtime/lifecycle
+		internal/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
 		runtime/message `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + sourceParts + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
-		runtime/target/userdata internal/javaprops internal/mail internal/webhook
+		runtime/target/userdata internal/codec/javaprops internal/notify/mail internal/notify/webhook
 		internal/secret github.com/emersion/...
 		go.etcd.io/bbolt golang.org/x/sys `
 	fixtures = sourceParts + `
-		internal/javaprops internal/jsonfile internal/wait internal/mail internal/webhook
+		internal/codec/javaprops internal/codec/jsonfile internal/testing/wait internal/notify/mail internal/notify/webhook
 		internal/secret internal/trust internal/proxy runtime/... samples
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4 `
 	apiTypes = scripts + settings + `
-		model/bind internal/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
-		runtime/platform/price runtime/api runtime/api/feed internal/phrase runtime/manager/operation runtime/plan/...
-		internal/trust internal/atomicfile `
+		model/bind internal/codec/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
+		runtime/platform/price runtime/api runtime/api/feed internal/codec/phrase runtime/manager/operation runtime/plan/...
+		internal/trust internal/sys/atomicfile `
 	platformTypes = language + machines + apiTypes + sourceParts + `
-		internal/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
+		internal/codec/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
 		runtime/plugin/program runtime/platform runtime/platform/reach go.yaml.in/yaml/v4 `
 )
 
@@ -86,7 +86,7 @@ var mayReach = []importRule{
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + conversion + `
 		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
-		editor/workspace internal/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
+		editor/workspace internal/codec/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + conversion + cells + `
 		docs/reference
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
@@ -114,14 +114,14 @@ var mayReach = []importRule{
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
 		runtime/bus runtime/target docker/hostimage docker/aptconfig docker/dockerfile model/diag internal/i18n
-		internal/targetkeys runtime/plugin/program`},
+		internal/config/targetkeys runtime/plugin/program`},
 	{"docker/aptconfig", leaf, ""},
 	{"docker/dockerfile", leaf, "github.com/moby/patternmatcher"},
 	{"docker/hostimage", leaf, ""},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
 		docker/... runtime/bus runtime/target/cluster runtime/plugin/program`},
 	{"docs/reference", leaf, ""},
-	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testenv"},
+	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testing/testenv"},
 	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `
 		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
 		software.sslmate.com/... go.yaml.in/yaml/v4 catalogue/... editor/...`},
@@ -132,9 +132,9 @@ var mayReach = []importRule{
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/compose", "it reads another format, which only new projects need", language + yaml + `
-		editor/detect github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 internal/javaprops internal/shellword`},
+		editor/detect github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 internal/codec/javaprops internal/shellword`},
 	{"editor/detect/...", "a language only reads the files that it is given", language + `
-		editor/detect/... internal/golden internal/shellword github.com/rogpeppe/go-internal
+		editor/detect/... internal/testing/golden internal/shellword github.com/rogpeppe/go-internal
 		github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 golang.org/x/mod go.yaml.in/yaml/v4`},
 	{"editor/filesearch", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/langquery", noScreen, language},
@@ -150,14 +150,14 @@ var mayReach = []importRule{
 	{"editor/workspace", noScreen, language + "editor/langquery"},
 	{"internal/...", "internal tools know the model, not the programs", world + `
 		internal/... github.com/... charm.land/... golang.org/x/...`},
-	{"internal/archtest", leaf, ""},
-	{"internal/atomicfile", leaf, ""},
-	{"internal/jsonfile", leaf, "internal/atomicfile"},
-	{"internal/boot", leaf, ""},
+	{"internal/testing/archtest", leaf, ""},
+	{"internal/sys/atomicfile", leaf, ""},
+	{"internal/codec/jsonfile", leaf, "internal/sys/atomicfile"},
+	{"internal/sys/boot", leaf, ""},
 	{"internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + sourceParts + `
 		editor/... internal/checker internal/excerpt internal/readahead github.com/fsnotify/fsnotify
 		github.com/rivo/uniseg`},
-	{"internal/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
+	{"internal/testing/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		docs/reference
 		server/picture tui/canvas tui/canvas/scene tui/cell
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
@@ -165,50 +165,50 @@ var mayReach = []importRule{
 		simulator/trace/recorded tui/sanitize`},
 	{"internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
-	{"internal/daemon", leaf, ""},
+	{"internal/sys/daemon", leaf, ""},
 	{"internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
 		docker/... editor/watch internal/... runtime/... samples tui/cell tui/theme github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/... go.yaml.in/yaml/v4`},
 	{"internal/excerpt", "it prints findings with and without a terminal", `
 		model/source model/diag internal/i18n github.com/rivo/uniseg`},
-	{"internal/filelock", leaf, ""},
-	{"internal/freeport", leaf, ""},
+	{"internal/sys/filelock", leaf, ""},
+	{"internal/sys/freeport", leaf, ""},
 	{"internal/gitfiles", "it lists files for models, builds and watchers", "model/source model/textfile"},
-	{"internal/golden", leaf, ""},
+	{"internal/testing/golden", leaf, ""},
 	{"internal/heap", leaf, ""},
 	{"internal/i18n", "every program with texts for users imports it", "model/source model/diag"},
-	{"internal/javaprops", leaf, ""},
-	{"internal/jsoncodec", leaf, ""},
-	{"internal/mail", "it sends messages; the caller knows who asked for them", "github.com/emersion/..."},
-	{"internal/webhook", "it posts messages; the caller knows who asked for them", ""},
+	{"internal/codec/javaprops", leaf, ""},
+	{"internal/codec/jsoncodec", leaf, ""},
+	{"internal/notify/mail", "it sends messages; the caller knows who asked for them", "github.com/emersion/..."},
+	{"internal/notify/webhook", "it posts messages; the caller knows who asked for them", ""},
 	{"internal/parallel", leaf, ""},
-	{"internal/phrase", leaf, ""},
-	{"internal/procmark", leaf, ""},
-	{"internal/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
+	{"internal/codec/phrase", leaf, ""},
+	{"internal/sys/procmark", leaf, ""},
+	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
 	{"internal/resolved", "it reads a model", "model model/source"},
 	{"internal/scaffold", "it writes files, then checks them", language + conversion + `
 		catalogue catalogue/edit editor/names editor/refactor
-		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/atomicfile
-		internal/javaprops samples editor/merge`},
+		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/sys/atomicfile
+		internal/codec/javaprops samples editor/merge`},
 	{"internal/secret", leaf, ""},
 	{"internal/secretenv", leaf, ""},
-	{"internal/seed", leaf, ""},
+	{"internal/testing/seed", leaf, ""},
 	{"internal/shellword", leaf, ""},
 	{"internal/sorting", leaf, ""},
 	{"internal/sources", "checks, watchers and the manager share it", language + sourceParts},
-	{"internal/sshurl", leaf, ""},
-	{"internal/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
+	{"internal/config/sshurl", leaf, ""},
+	{"internal/config/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
 		model/source model/diag internal/i18n`},
-	{"internal/testenv", leaf, ""},
+	{"internal/testing/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
 	{"internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + conversion + `
 		simulator/rehearsal
 		catalogue/... course editor/... internal/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
-		runtime/environment runtime/environment/setup internal/javaprops
+		runtime/environment runtime/environment/setup internal/codec/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
-	{"internal/wait", leaf, ""},
-	{"internal/wal", leaf, ""},
+	{"internal/testing/wait", leaf, ""},
+	{"internal/codec/wal", leaf, ""},
 	{"model", stdOnly, "model/source"},
 	{"model/bind", "it resolves values; check reports problems", "model model/source"},
 	{"model/check", "the rules read scripts and jobs too, which needs a shell parser and the times of jobs", language},
@@ -244,7 +244,7 @@ var mayReach = []importRule{
 	{"model/textfile", stdOnly, ""},
 	{"model/tint", stdOnly, "model/source model/diag model/textfile model/syntax"},
 	{"runtime/agent", "a machine gets its model by message, so it needs no parser", `
-		model model/source runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm`},
+		model model/source runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm`},
 	{
 		"runtime/agentd", "the agent runs on every machine and stays small: no parser, no store, one external module",
 		values + probing + `
@@ -255,7 +255,7 @@ var mayReach = []importRule{
 		runtime/fsm runtime/agent runtime/eventloop runtime/agentd/...`},
 	{"runtime/agentd/agentdtest", "it runs an agent for tests", values + probing + `
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/...
-		runtime/target/userdata runtime/plugin/... runtime/agentd/... internal/wait github.com/rabbitmq/amqp091-go`},
+		runtime/target/userdata runtime/plugin/... runtime/agentd/... internal/testing/wait github.com/rabbitmq/amqp091-go`},
 	{"runtime/agentd/journal", "the journal knows the agent's state machine, but no brokers or recipes", values + `
 		runtime/fsm runtime/agent`},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
@@ -265,12 +265,12 @@ var mayReach = []importRule{
 	{"runtime/api", "clients import it, so it has values only, nothing of a server", apiTypes},
 	{"runtime/api/client", "a client imports nothing of the server", apiTypes},
 	{"runtime/api/feed", "it passes events to subscribers; managers publish them", values},
-	{"runtime/api/feed/feedtest", "it records events for tests", values + "runtime/api/feed internal/wait"},
+	{"runtime/api/feed/feedtest", "it records events for tests", values + "runtime/api/feed internal/testing/wait"},
 	{"runtime/broker", "the broker does not know agents; it delivers any messages", "runtime/broker/..."},
 	{"runtime/broker/...", "the broker does not know agents; RabbitMQ is a separate process", `
-		runtime/broker/... internal/testenv github.com/rabbitmq/amqp091-go`},
+		runtime/broker/... internal/testing/testenv github.com/rabbitmq/amqp091-go`},
 	{"runtime/broker/brokertest", "it tests any broker", `
-		runtime/broker runtime/broker/... internal/wait github.com/rabbitmq/amqp091-go`},
+		runtime/broker runtime/broker/... internal/testing/wait github.com/rabbitmq/amqp091-go`},
 	{"runtime/build", "it runs for the user before a plan; it knows no deployment", platformTypes + engine + yaml + `
 		docker/... runtime/plugin/program runtime/build/... github.com/pelletier/go-toml/v2 software.sslmate.com/...
 		golang.org/x/crypto internal/gitfiles`},
@@ -278,21 +278,21 @@ var mayReach = []importRule{
 		docker/aptconfig internal/shellword model/textfile github.com/pelletier/go-toml/v2 software.sslmate.com/...
 		golang.org/x/crypto`},
 	{"runtime/build/snapshot", "it copies files, and knows no builder", `
-		internal/atomicfile internal/filelock internal/gitfiles model/textfile`},
+		internal/sys/atomicfile internal/sys/filelock internal/gitfiles model/textfile`},
 	{"runtime/bus", seam, values},
 	{"runtime/bus/...", seam, values + "runtime/bus runtime/bus/... runtime/broker/... github.com/rabbitmq/amqp091-go"},
 	{"runtime/bus/amqp/amqptest", "it tests the bus on any broker", values + `
-		runtime/bus runtime/bus/... runtime/broker runtime/broker/... internal/wait github.com/rabbitmq/amqp091-go`},
-	{"runtime/bus/bustest", "it tests any bus", values + "runtime/bus internal/wait"},
+		runtime/bus runtime/bus/... runtime/broker runtime/broker/... internal/testing/wait github.com/rabbitmq/amqp091-go`},
+	{"runtime/bus/bustest", "it tests any bus", values + "runtime/bus internal/testing/wait"},
 	{"runtime/bus/memory", "a broker delivers messages; it does not know the state machines", `
-		model model/source runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm`},
+		model model/source runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm`},
 	{
 		"runtime/deployment", "it selects the broker and the machines of one host, and connects them for cmd",
 		sourceParts + language + machines + engine + `
-		github.com/emersion/... internal/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
+		github.com/emersion/... internal/codec/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
 		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
-		editor/watch golang.org/x/sys internal/mail internal/webhook
-		internal/jsonfile internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
+		editor/watch golang.org/x/sys internal/notify/mail internal/notify/webhook
+		internal/codec/jsonfile internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
 	},
 	{"runtime/deployment/brokers", "it imports no adapter; cmd passes the drivers in", managing + apiTypes},
 	{
@@ -312,32 +312,32 @@ var mayReach = []importRule{
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/..."},
 	{"runtime/environment", "it reads a few small files", settings + `
-		model/decl model/image model/load model/packages model/bind internal/javaprops runtime/target`},
+		model/decl model/image model/load model/packages model/bind internal/codec/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes +
 		sourceParts + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/plugin/program
-		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/javaprops internal/mail internal/webhook
+		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/codec/javaprops internal/notify/mail internal/notify/webhook
 		internal/secret
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
-		model/decl model/image model/load model/packages model/bind internal/javaprops runtime/target runtime/environment
+		model/decl model/image model/load model/packages model/bind internal/codec/javaprops runtime/target runtime/environment
 		runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
-		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm runtime/manager`},
+		model model/bind runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm runtime/manager`},
 	{"runtime/fault", "faults are values, for the simulator as for real machines", values + machines},
-	{"runtime/fsm", pure, "model model/source runtime/lifecycle internal/jsoncodec runtime/message"},
+	{"runtime/fsm", pure, "model model/source runtime/lifecycle internal/codec/jsoncodec runtime/message"},
 	{"runtime/fsmtest", "it tests state machines with values only", machines + "model model/bind"},
 	{"runtime/lifecycle", pure, ""},
 	{"runtime/manager", pure, scripts + `
-		model model/bind runtime/lifecycle internal/jsoncodec runtime/message runtime/fsm`},
+		model model/bind runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm`},
 	{"runtime/manager/operation", "it reads and writes operations as text, without executing them", scripts + `
-		model model/bind runtime/lifecycle internal/jsoncodec internal/phrase runtime/message runtime/fsm
+		model model/bind runtime/lifecycle internal/codec/jsoncodec internal/codec/phrase runtime/message runtime/fsm
 		runtime/manager`},
 	{"runtime/barrier", "it knows versions and states; the manager knows the model, and asks", `
-		model model/source model/scalar internal/jsoncodec runtime/lifecycle runtime/message`},
+		model model/source model/scalar internal/codec/jsoncodec runtime/lifecycle runtime/message`},
 	{"runtime/manager/reaction", "it decides about events; the manager knows the instances", `
 		model model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
 		model/cron github.com/netresearch/go-cron`},
@@ -345,16 +345,16 @@ var mayReach = []importRule{
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		model/job github.com/netresearch/go-cron`},
 	{"runtime/managerd", "cmd passes brokers and targets in", sourceParts + language + machines + apiTypes + `
-		internal/javaprops runtime/eventloop runtime/bus internal/mail internal/webhook
+		internal/codec/javaprops runtime/eventloop runtime/bus internal/notify/mail internal/notify/webhook
 		runtime/target/userdata runtime/plan/...
 		internal/secret runtime/managerd/store runtime/target runtime/managerd/... runtime/plugin/mustache
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
 	{
 		"runtime/managerd/...", "parts of the manager's process that need neither its state machine nor its store",
-		language + sourceParts + "internal/javaprops samples",
+		language + sourceParts + "internal/codec/javaprops samples",
 	},
 	{"runtime/managerd/preferences", "it reads a small file for the process of a manager", settings + machines + `
-		model/bind internal/mail internal/webhook
+		model/bind internal/notify/mail internal/notify/webhook
 		github.com/emersion/...`},
 	{"runtime/managerd/report", "it creates documents from values", machines + `
 		model model/bind runtime/plugin/mustache`},
@@ -362,14 +362,14 @@ var mayReach = []importRule{
 		"runtime/managerd/store", "it stores the state of the manager; the caller decides what is stored",
 		values + scripts + "model/bind runtime/fsm runtime/manager go.etcd.io/bbolt golang.org/x/sys",
 	},
-	{"runtime/message", pure, "model model/source runtime/lifecycle internal/jsoncodec"},
+	{"runtime/message", pure, "model model/source runtime/lifecycle internal/codec/jsoncodec"},
 	{"runtime/plan", pure, machines + "model model/bind runtime/plan/search"},
 	{"runtime/plan/search", pure, "model/..."},
 	{"runtime/plan/visit", pure, ""},
 	{"runtime/platform", "an interface package imports no adapter", platformTypes},
 	{"runtime/platform/cloud", "cmd passes the clouds in; hosts and containers may stand beside them", platformTypes +
 		engine + `
-		docker/... internal/proxy internal/mail internal/webhook
+		docker/... internal/proxy internal/notify/mail internal/notify/webhook
 		runtime/managerd/preferences runtime/platform/... runtime/target/cloud
 		runtime/plugin/mounts
 		runtime/target/embedded runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
@@ -392,7 +392,7 @@ var mayReach = []importRule{
 		values + "runtime/fsm runtime/agent runtime/plugin runtime/plugin/...",
 	},
 	{"runtime/plugin/plugintest", "it tests any plugin", values + `
-		runtime/fsm runtime/agent runtime/plugin runtime/plugin/... internal/wait`},
+		runtime/fsm runtime/agent runtime/plugin runtime/plugin/... internal/testing/wait`},
 	{"runtime/plugin/service", "it checks services with the handlers of probes", values + probing + `
 		runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
 	{
@@ -415,16 +415,16 @@ var mayReach = []importRule{
 	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds + "runtime/agentd/pid1"},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/embedded", "it reaches hosts over SSH, and describes its keys for the editor too", `
-		runtime/target internal/proxy internal/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
+		runtime/target internal/proxy internal/config/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
 		golang.org/x/sys`},
 	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `
 		runtime/agentd/pid1 runtime/plugin/program
 		runtime/target/cluster runtime/target/kubernetes/... k8s.io/... github.com/coder/websocket go.yaml.in/yaml/v4`},
 	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + `
-		runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/wait k8s.io/... github.com/coder/websocket`},
+		runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/... github.com/coder/websocket`},
 	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
-		runtime/target internal/wait`},
+		runtime/target internal/testing/wait`},
 	{"runtime/target/userdata", seam, values + "runtime/bus"},
 	{"runtime/target/vsphere", "it sends its few requests itself, because the vendor's SDK has 11 MB", clouds},
 	{"runtime/target/vsphere/vspheretest", "it runs the vendor's simulator, for tests", `
@@ -433,8 +433,8 @@ var mayReach = []importRule{
 	{"samples/samplestest", "it makes variants of the samples, for tests", "samples"},
 	{"server/...", "it answers for deployments; cmd passes the platforms and the brokers in", sourceParts + world + apiTypes + `
 		docs/reference
-		editor/watch internal/javaprops internal/mail internal/webhook runtime/plugin/program
-		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/jsonfile
+		editor/watch internal/codec/javaprops internal/notify/mail internal/notify/webhook runtime/plugin/program
+		internal/proxy internal/secret runtime/api/client runtime/bus golang.org/x/net internal/codec/jsonfile
 		runtime/deployment runtime/deployment/brokers runtime/deployment/faults runtime/deployment/outputlog
 		runtime/deployment/updates github.com/coder/websocket runtime/target/cluster runtime/agentd/pid1
 		runtime/deployment/backup
@@ -449,18 +449,18 @@ var mayReach = []importRule{
 	{"simulator/explore", inMemory, world},
 	{"simulator/fault", "it has only aliases, for the released import path", values + machines + "runtime/fault"},
 	{"simulator/player", "it runs scenarios against an interface that a deployment implements", world + `
-		internal/javaprops runtime/api/feed runtime/plugin runtime/plugin/mock`},
+		internal/codec/javaprops runtime/api/feed runtime/plugin runtime/plugin/mock`},
 	{"simulator/profile", inMemory, world},
 	{"simulator/property", inMemory, world},
 	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan/..."},
 	{"simulator/scenario", inMemory, world},
-	{"simulator/simulatortest", "it compares deployments with simulations, for tests", world + fixtures + "internal/seed"},
+	{"simulator/simulatortest", "it compares deployments with simulations, for tests", world + fixtures + "internal/testing/seed"},
 	{"simulator/trace", inMemory, world},
 	{"simulator/trace/recorded", "it converts records that the caller passes in", apiTypes + "simulator/trace"},
 	{"simulator/visitor", inMemory, world},
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + sourceParts + conversion + `
-		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/javaprops
+		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/codec/javaprops
 		runtime/plan/... editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},
 	{"tui/canvas/export", "documents do not depend on panes", world + cells + `

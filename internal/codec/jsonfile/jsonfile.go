@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/roboconf/workbench/internal/atomicfile"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
 // Read returns the value in a file; the zero value if there is no file. It refuses a "version" above newest.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
 // docs/reference/target-keys.md has the tables of this package. make generate writes it again.
@@ -43,7 +43,7 @@ func TestFreshTargetKeys(t *testing.T) {
 	}
 	table("All handlers except docker", "How long machines are needed, and how they are reached.", Elsewhere)
 	table("All clouds", "How a machine gets its user data and its agent.", Boot)
-	golden.Equal(t, "../../../docs/reference/target-keys.md", []byte(b.String()))
+	golden.Equal(t, "../../../../docs/reference/target-keys.md", []byte(b.String()))
 }
 
 func (k Key) defaultText() string {

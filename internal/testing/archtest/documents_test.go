@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/golden"
+	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/page"
 )
@@ -27,7 +27,7 @@ func TestFreshDiagnostics(t *testing.T) {
 		}
 		b.WriteString("\n" + explained(code))
 	}
-	golden.Equal(t, "../../../docs/diagnostics.md", []byte(b.String()))
+	golden.Equal(t, "../../../../docs/diagnostics.md", []byte(b.String()))
 }
 
 // contents lists the codes of each family with their levels.

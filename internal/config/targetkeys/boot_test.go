@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/targetkeys"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
 func TestBootMistakes(t *testing.T) {

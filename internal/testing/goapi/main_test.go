@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-const root = "../.."
+const root = "../../.."
 
 // missing returns the lines of then that have no equal now, where an alias and what it stands for are the same.
 func missing(then, now []string) []string {

@@ -19,7 +19,7 @@ import (
 const module = "github.com/roboconf/workbench"
 
 // root is the folder of go.mod, seen from this package.
-const root = "../.."
+const root = "../../.."
 
 // pkg is a package of ours, its tests left out. Name is the import path below the module.
 type pkg struct {

@@ -18,8 +18,8 @@ import (
 // The reason is reported with each violation.
 var deterministic = []string{
 	"internal/config",
-	"internal/phrase",
-	"internal/profiletext",
+	"internal/codec/phrase",
+	"internal/config/profiletext",
 	"model",
 	"model/bind",
 	"model/check",

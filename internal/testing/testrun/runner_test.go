@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // ran returns the events of a test that says something and ends.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 // action is the kind of an event of go test -json (go doc cmd/test2json, go help buildjson).

@@ -17,7 +17,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/testenv"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
 func main() {

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/freeport"
-	"github.com/roboconf/workbench/internal/testenv"
-	"github.com/roboconf/workbench/internal/wait"
+	"github.com/roboconf/workbench/internal/sys/freeport"
+	"github.com/roboconf/workbench/internal/testing/testenv"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"

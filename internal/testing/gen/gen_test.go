@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/gen"
+	"github.com/roboconf/workbench/internal/testing/gen"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/syntax"
