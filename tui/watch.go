@@ -7,7 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/sources"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // Watcher returns a function for Config.Watch that uses file system notifications, until ctx ends. It belongs to one

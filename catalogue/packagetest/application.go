@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/refactor"
-	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/cmd/roboconf/history"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/history"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/deployment"

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/checker"
-	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/editor/watch"
-	"github.com/roboconf/workbench/internal/checker"
 )
 
 // clearScreen clears the terminal, including the scrollback.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/resolved"
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/checker/report"
-	"github.com/roboconf/workbench/internal/resolved"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"

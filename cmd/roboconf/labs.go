@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/config"
-	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/runtime/api"

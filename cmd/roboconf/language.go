@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/model/diag"
 )
 

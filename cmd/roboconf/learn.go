@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 	"github.com/roboconf/workbench/course"
-	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/tui"
 )
 

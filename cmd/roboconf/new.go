@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/compose"
-	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/samples"
 )

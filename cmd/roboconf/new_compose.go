@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 
 	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
 )
 

@@ -5,7 +5,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/roboconf/workbench/internal/userconfig"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui"

@@ -6,8 +6,8 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 	"github.com/roboconf/workbench/internal/testing/clitest"
-	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/tui"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/checker/report"
 	"github.com/roboconf/workbench/internal/heap"
 	"github.com/roboconf/workbench/internal/readahead"
 	"github.com/roboconf/workbench/internal/shellword"

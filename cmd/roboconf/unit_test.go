@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/editor/watch"
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // upRun is a roboconf up that is connected to the manager of its deployment.

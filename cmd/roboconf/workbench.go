@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/clipboard"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/doctor"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
+	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/clipboard"
-	"github.com/roboconf/workbench/internal/doctor"
-	"github.com/roboconf/workbench/internal/scaffold"
-	"github.com/roboconf/workbench/internal/userconfig"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/setup"

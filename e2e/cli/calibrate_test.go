@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/cmd/roboconf/history"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/history"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/model"

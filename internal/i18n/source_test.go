@@ -20,7 +20,7 @@ var spoken = []string{
 	"cmd/roboconf/labs.go",
 	"cmd/roboconf/platforms.go",
 	"cmd/roboconf/preflight.go",
-	"internal/doctor",
+	"cmd/roboconf/internal/doctor",
 	"samples/samples.go",
 	"editor/workspace",
 	"runtime/deployment/expenses.go",

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
@@ -24,6 +23,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/sources"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

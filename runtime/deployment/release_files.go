@@ -13,13 +13,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // linkAll makes a copy of a folder whose files never change. Where the file system can, it shares their content

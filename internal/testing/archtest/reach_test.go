@@ -41,7 +41,7 @@ const (
 		internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock internal/sys/freeport internal/secretenv
 		internal/sys/procmark internal/shellword internal/codec/wal `
 	sourceParts = `
-		internal/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
+		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
 		runtime/message `
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + sourceParts + `
@@ -86,11 +86,11 @@ var mayReach = []importRule{
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + conversion + `
 		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
-		editor/workspace internal/codec/javaprops internal/scaffold runtime/api/client runtime/plugin/mustache samples`},
+		editor/workspace internal/codec/javaprops editor/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + conversion + cells + `
 		docs/reference
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
-		catalogue/... cmd/roboconf/history runtime/... docker/... editor/... tui/... samples course internal/...
+		catalogue/... cmd/roboconf/internal/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
@@ -104,7 +104,7 @@ var mayReach = []importRule{
 		github.com/rabbitmq/amqp091-go`,
 	},
 	{
-		"cmd/roboconf/history", "it connects the history of a deployment to the calibration; it knows no terminal",
+		"cmd/roboconf/internal/history", "it connects the history of a deployment to the calibration; it knows no terminal",
 		world + engine + `
 		simulator/calibrate internal/... runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/...`,
@@ -154,8 +154,8 @@ var mayReach = []importRule{
 	{"internal/sys/atomicfile", leaf, ""},
 	{"internal/codec/jsonfile", leaf, "internal/sys/atomicfile"},
 	{"internal/sys/boot", leaf, ""},
-	{"internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + sourceParts + `
-		editor/... internal/checker internal/excerpt internal/readahead github.com/fsnotify/fsnotify
+	{"cmd/roboconf/internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + sourceParts + `
+		editor/... cmd/roboconf/internal/checker cmd/roboconf/internal/excerpt internal/readahead github.com/fsnotify/fsnotify
 		github.com/rivo/uniseg`},
 	{"internal/testing/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		docs/reference
@@ -163,13 +163,13 @@ var mayReach = []importRule{
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
 		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server/... simulator/... go.yaml.in/yaml/v4
 		simulator/trace/recorded tui/sanitize`},
-	{"internal/clipboard", leaf, ""},
+	{"cmd/roboconf/internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/sys/daemon", leaf, ""},
-	{"internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
+	{"cmd/roboconf/internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
 		docker/... editor/watch internal/... runtime/... samples tui/cell tui/theme github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/... go.yaml.in/yaml/v4`},
-	{"internal/excerpt", "it prints findings with and without a terminal", `
+	{"cmd/roboconf/internal/excerpt", "it prints findings with and without a terminal", `
 		model/source model/diag internal/i18n github.com/rivo/uniseg`},
 	{"internal/sys/filelock", leaf, ""},
 	{"internal/sys/freeport", leaf, ""},
@@ -186,8 +186,8 @@ var mayReach = []importRule{
 	{"internal/sys/procmark", leaf, ""},
 	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
-	{"internal/resolved", "it reads a model", "model model/source"},
-	{"internal/scaffold", "it writes files, then checks them", language + conversion + `
+	{"cmd/roboconf/internal/resolved", "it reads a model", "model model/source"},
+	{"editor/scaffold", "it writes files, then checks them", language + conversion + `
 		catalogue catalogue/edit editor/names editor/refactor
 		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/sys/atomicfile
 		internal/codec/javaprops samples editor/merge`},
@@ -196,15 +196,15 @@ var mayReach = []importRule{
 	{"internal/testing/seed", leaf, ""},
 	{"internal/shellword", leaf, ""},
 	{"internal/sorting", leaf, ""},
-	{"internal/sources", "checks, watchers and the manager share it", language + sourceParts},
+	{"runtime/sources", "checks, watchers and the manager share it", language + sourceParts},
 	{"internal/config/sshurl", leaf, ""},
 	{"internal/config/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
 		model/source model/diag internal/i18n`},
 	{"internal/testing/testenv", leaf, ""},
 	{"internal/trust", leaf, ""},
-	{"internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + conversion + `
+	{"cmd/roboconf/internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + conversion + `
 		simulator/rehearsal
-		catalogue/... course editor/... internal/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
+		catalogue/... course editor/... editor/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
 		runtime/environment runtime/environment/setup internal/codec/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 	{"internal/testing/wait", leaf, ""},
@@ -308,7 +308,7 @@ var mayReach = []importRule{
 		values + machines + apiTypes + "runtime/bus internal/proxy runtime/fault",
 	},
 	{"runtime/deployment/backup", "it is a file format", ""},
-	{"internal/agefile", "it encrypts any file", "filippo.io/age"},
+	{"cmd/roboconf/internal/agefile", "it encrypts any file", "filippo.io/age"},
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/..."},
 	{"runtime/environment", "it reads a few small files", settings + `

@@ -11,7 +11,6 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
@@ -20,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/sources"
 	"github.com/roboconf/workbench/runtime/target"
 )
 

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // The limits of an archive (MG-14).

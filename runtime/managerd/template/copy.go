@@ -12,12 +12,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // projectFile has the values of a Maven project that the descriptor of its model may name (MOD-11).

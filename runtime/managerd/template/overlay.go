@@ -9,12 +9,12 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/sorting"
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // folders reads each folder once, because the recipes of several components share it.

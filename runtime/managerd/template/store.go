@@ -18,12 +18,12 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sorting"
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // ID identifies a template (MG-10).

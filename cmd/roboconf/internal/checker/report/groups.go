@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/diag"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -17,7 +17,7 @@ import (
 
 // Each helpUri leads to a heading of docs/diagnostics.md.
 func TestPagesOfSARIFAreThere(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/diagnostics.md")
+	text, err := os.ReadFile("../../../../../docs/diagnostics.md")
 	if err != nil {
 		t.Fatal(err)
 	}

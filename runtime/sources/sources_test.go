@@ -15,13 +15,13 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plugin/files"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 func must(t testing.TB, err error) {

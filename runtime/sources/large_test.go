@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // project creates a project with many files, and returns its model. Each tenth file is a style sheet.

@@ -14,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/readahead"
-	"github.com/roboconf/workbench/internal/sources"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -22,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/model/page"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // Result is a folder with its findings.

@@ -1,7 +1,7 @@
 package report
 
 import (
-	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/roboconf/workbench/internal/scaffold"
+	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 )

@@ -6,8 +6,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/checker"
-	"github.com/roboconf/workbench/internal/excerpt"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/excerpt"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/rivo/uniseg"
 
-	"github.com/roboconf/workbench/internal/checker"
-	"github.com/roboconf/workbench/internal/excerpt"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/excerpt"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/page"
 )
