@@ -12,11 +12,11 @@ import (
 
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // addActions returns the action that adds a package. Its title has the words that users search for.

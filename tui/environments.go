@@ -8,13 +8,13 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // environmentActions returns the action that adds an environment. Its title has the words that users search for.

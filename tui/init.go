@@ -7,8 +7,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/tui/pane"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // Projects creates the model of a project from its files, as roboconf init does.

@@ -1,7 +1,7 @@
 package tui
 
 import (
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 )
 
 // Lens selects one of three layouts of the same panes.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/exercise"

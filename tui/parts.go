@@ -7,9 +7,9 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/instances"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -14,7 +15,6 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // request is the last plan or operation of the user. A manager accepts it long before its result is known, so the

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/tuitest"

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -14,7 +15,6 @@ import (
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/whatif"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/session"

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/tui/canvas"
-	"github.com/roboconf/workbench/tui/canvas/export"
-	"github.com/roboconf/workbench/tui/canvas/scene"
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/diagram/export"
+	"github.com/roboconf/workbench/diagram/scene"
 )
 
 type graphOptions struct {
@@ -73,5 +73,5 @@ func (o graphOptions) run(ctx context.Context, s streams, dir string) error {
 	}
 	title := cmp.Or(app.Descriptor.DisplayName, app.Descriptor.Name, dir)
 	g := scene.Key{App: app, Types: o.types}.Graph()
-	return write(s.out, g, export.Options{Title: title, Zoom: canvas.Zoom(zoom), Width: o.width, ASCII: o.ascii})
+	return write(s.out, g, export.Options{Title: title, Zoom: diagram.Zoom(zoom), Width: o.width, ASCII: o.ascii})
 }

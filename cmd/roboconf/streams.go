@@ -11,7 +11,7 @@ import (
 	"github.com/charmbracelet/x/term"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/tui/sanitize"
+	"github.com/roboconf/workbench/internal/sanitize"
 )
 
 // Results go to out. Progress and summaries go to err, so that the output of every command can be piped. An error is

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/tui/cell"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // How often a log repeats what machines wait for.

@@ -15,12 +15,12 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
-	"github.com/roboconf/workbench/tui/cell"
 )
 
 // openWorkbench opens the terminal on a folder, or on the welcome screen. traced is a trace file to show; "" for

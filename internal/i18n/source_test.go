@@ -49,7 +49,7 @@ var spoken = []string{
 }
 
 // mute are folders below them that say nothing on the screen.
-var mute = []string{"tui/tuitest", "tui/canvas/export", "tui/cell"}
+var mute = []string{"tui/tuitest", "diagram/export", "internal/cell"}
 
 // sentence is a text for users, as the source has it: what stands between constants is %s.
 type sentence struct{ text, where string }

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 func toneOfState(s lifecycle.State) api.Tone {

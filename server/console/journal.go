@@ -7,12 +7,12 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/simulator/trace/recorded"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // journal reads the timeline or a log.

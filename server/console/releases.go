@@ -7,10 +7,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // releases shows the open rollout, then the releases, the newest first.

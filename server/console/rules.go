@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/tui/sanitize"
 )
 
 // automation shows alarms, rules, probes, jobs and the commands that run.

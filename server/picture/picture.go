@@ -5,10 +5,10 @@ import (
 	"maps"
 	"sync"
 
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/diagram/scene"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/tui/canvas"
-	"github.com/roboconf/workbench/tui/canvas/scene"
 )
 
 // Cache has the picture of each application, for all readers. The zero value is ready to use, from any goroutine.
@@ -19,7 +19,7 @@ type Cache struct {
 
 type entry struct {
 	model   *model.Application
-	drawn   map[canvas.Options]*canvas.Picture // for the next model, so that boxes keep their order
+	drawn   map[diagram.Options]*diagram.Picture // for the next model, so that boxes keep their order
 	picture api.Picture
 }
 
@@ -40,11 +40,11 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 	if now.Alike(last.model) {
 		return last.picture
 	}
-	next := entry{model: now, drawn: map[canvas.Options]*canvas.Picture{}}
+	next := entry{model: now, drawn: map[diagram.Options]*diagram.Picture{}}
 	graph := scene.Key{App: now, Bare: true}.Graph()
 	for _, o := range windows(len(graph.Nodes)) {
-		for _, o.Zoom = range []canvas.Zoom{canvas.Names, canvas.Machines} {
-			next.drawn[o] = canvas.Layout(graph, o, last.drawn[o])
+		for _, o.Zoom = range []diagram.Zoom{diagram.Names, diagram.Machines} {
+			next.drawn[o] = diagram.Layout(graph, o, last.drawn[o])
 			next.picture.Layouts = append(next.picture.Layouts, layoutOf(next.drawn[o]))
 		}
 	}
@@ -57,17 +57,17 @@ func (c *Cache) Of(name string, find func(name string) (api.App, bool)) api.Pict
 
 // windows returns the sizes for which a number of boxes is laid out: those of a projector, half a screen and a phone.
 // A large picture is scrolled anyway, so it is computed and sent only for the first.
-func windows(boxes int) []canvas.Options {
+func windows(boxes int) []diagram.Options {
 	const large = 200
-	all := []canvas.Options{{Width: 150, Height: 40}, {Width: 90, Height: 36}, {Width: 44, Height: 36}}
+	all := []diagram.Options{{Width: 150, Height: 40}, {Width: 90, Height: 36}, {Width: 44, Height: 36}}
 	if boxes > large {
 		return all[:1]
 	}
 	return all
 }
 
-func layoutOf(p *canvas.Picture) api.Layout {
-	l := api.Layout{Folded: p.Zoom == canvas.Machines, Width: p.W, Height: p.H, Boxes: make([]api.Box, len(p.Boxes))}
+func layoutOf(p *diagram.Picture) api.Layout {
+	l := api.Layout{Folded: p.Zoom == diagram.Machines, Width: p.W, Height: p.H, Boxes: make([]api.Box, len(p.Boxes))}
 	for i, b := range p.Boxes {
 		l.Boxes[i] = api.Box{
 			Path: b.ID, Name: b.Texts[0].Text, Cell: api.Cell{X: b.X, Y: b.Y}, Width: b.W, Height: b.H,
@@ -80,7 +80,7 @@ func layoutOf(p *canvas.Picture) api.Layout {
 	return l
 }
 
-func wireOf(w canvas.Wire) api.Wire {
+func wireOf(w diagram.Wire) api.Wire {
 	out := api.Wire{Prefixes: w.Labels}
 	for _, l := range w.Lines {
 		out.Segments = append(out.Segments, api.Segment{

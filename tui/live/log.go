@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/tui/sanitize"
+	"github.com/roboconf/workbench/internal/sanitize"
 )
 
 // Line is a line of output.

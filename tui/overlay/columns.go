@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 )
 
 // columnsPattern splits a line whose columns are separated by two or more blanks, as in plans. The parts are the

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
 )
 

@@ -4,7 +4,7 @@ package overlay
 import (
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/pane"
 )
 

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
-	"github.com/roboconf/workbench/tui/sanitize"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

@@ -4,7 +4,7 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 	"github.com/charmbracelet/x/ansi"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 )
 
 // palette contains the colours of a theme. Background and plain text have the default colours of the terminal.

@@ -4,8 +4,8 @@ package theme
 import (
 	uv "github.com/charmbracelet/ultraviolet"
 
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/tui/cell"
 )
 
 // Role is the purpose of a text or a symbol, such as a warning.

@@ -22,7 +22,7 @@ import (
 	"golang.org/x/image/font/opentype"
 	"golang.org/x/image/math/fixed"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 )
 
 // The size of a cell in pixels, and the position of its baseline.

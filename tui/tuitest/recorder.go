@@ -3,7 +3,7 @@ package tuitest
 import (
 	"strings"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 )
 
 // Recorder is a [cell.Observer] that keeps the texts of one frame. The zero value is empty.

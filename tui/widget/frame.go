@@ -3,7 +3,7 @@ package widget
 import (
 	"slices"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

@@ -2,7 +2,7 @@
 package widget
 
 import (
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

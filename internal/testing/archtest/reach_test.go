@@ -159,15 +159,15 @@ var mayReach = []importRule{
 		github.com/rivo/uniseg`},
 	{"internal/testing/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		docs/reference
-		server/picture tui/canvas tui/canvas/scene tui/cell
+		server/picture diagram diagram/scene internal/cell
 		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
 		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server/... simulator/... go.yaml.in/yaml/v4
-		simulator/trace/recorded tui/sanitize`},
+		simulator/trace/recorded internal/sanitize`},
 	{"cmd/roboconf/internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/sys/daemon", leaf, ""},
 	{"cmd/roboconf/internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
-		docker/... editor/watch internal/... runtime/... samples tui/cell tui/theme github.com/... golang.org/x/...
+		docker/... editor/watch internal/... runtime/... samples internal/cell tui/theme github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/... go.yaml.in/yaml/v4`},
 	{"cmd/roboconf/internal/excerpt", "it prints findings with and without a terminal", `
 		model/source model/diag internal/i18n github.com/rivo/uniseg`},
@@ -440,9 +440,9 @@ var mayReach = []importRule{
 		runtime/deployment/backup
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
-		internal/i18n internal/shellword simulator/trace/recorded tui/sanitize
+		internal/i18n internal/shellword simulator/trace/recorded internal/sanitize
 		simulator/player simulator/rehearsal go.yaml.in/yaml/v4
-		tui/canvas tui/canvas/scene tui/cell github.com/charmbracelet/... github.com/rivo/uniseg
+		diagram diagram/scene internal/cell github.com/charmbracelet/... github.com/rivo/uniseg
 		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
 	{"simulator", inMemory, world},
 	{"simulator/calibrate", "it measures events that the caller passes in", world},
@@ -463,14 +463,14 @@ var mayReach = []importRule{
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/codec/javaprops
 		runtime/plan/... editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},
-	{"tui/canvas/export", "documents do not depend on panes", world + cells + `
-		tui/canvas tui/canvas/scene tui/cell golang.org/x/image golang.org/x/text`},
-	{"tui/cell", screen, cells},
+	{"diagram/export", "documents do not depend on panes", world + cells + `
+		diagram diagram/scene internal/cell golang.org/x/image golang.org/x/text`},
+	{"internal/cell", screen, cells},
 	{"tui/lab", "it shows a deployment through the client only; it knows no pane", world + apiTypes + `
-		runtime/api/client runtime/plan/... tui/live tui/sanitize github.com/charmbracelet/x/ansi
+		runtime/api/client runtime/plan/... tui/live internal/sanitize github.com/charmbracelet/x/ansi
 		simulator/trace/recorded`},
-	{"tui/theme", screen, cells + "tui/cell internal/i18n model/source model/diag"},
-	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "tui/cell golang.org/x/image"},
+	{"tui/theme", screen, cells + "internal/cell internal/i18n model/source model/diag"},
+	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "internal/cell golang.org/x/image"},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `
 		github.com/creack/pty golang.org/x/sys golang.org/x/text`},
 }

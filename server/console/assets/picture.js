@@ -66,7 +66,7 @@ function drawBox(box, state, inner, text) {
   return shapes;
 }
 
-// Returns the nearest box in a direction, as Picture.Next of tui/canvas does: up and down also lead into boxes.
+// Returns the nearest box in a direction, as Picture.Next of diagram does: up and down also lead into boxes.
 function neighbour(boxes, a, [dx, dy]) {
   const apart = (from, length, other, otherLength) => Math.max(other - from - length, from - other - otherLength, 0);
   const depthOf = box => box.path.split('/').length;

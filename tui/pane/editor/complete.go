@@ -11,9 +11,9 @@ import (
 	"github.com/roboconf/workbench/editor/assist"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
 )

@@ -7,9 +7,9 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/vim"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 )

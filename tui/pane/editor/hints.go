@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/assist"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 )

@@ -5,9 +5,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/langquery"
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"

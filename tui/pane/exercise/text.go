@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

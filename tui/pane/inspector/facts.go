@@ -5,12 +5,12 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
-	"github.com/roboconf/workbench/tui/sanitize"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

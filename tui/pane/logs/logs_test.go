@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/testing/golden"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"

@@ -3,7 +3,7 @@ package promote
 import (
 	"fmt"
 
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/theme"
 )
 

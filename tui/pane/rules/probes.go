@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
 )

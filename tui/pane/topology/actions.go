@@ -3,8 +3,8 @@ package topology
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/tui/canvas"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -27,10 +27,10 @@ func (p *Pane) viewActions() []pane.Action {
 		empty = "there is nothing to draw"
 	}
 	near, far, around := empty, empty, empty
-	if p.zoom == canvas.Details {
+	if p.zoom == diagram.Details {
 		near = pane.First(empty, "everything is shown")
 	}
-	if p.zoom == canvas.Machines {
+	if p.zoom == diagram.Machines {
 		far = pane.First(empty, "only machines are shown")
 	}
 	if p.sel == "" && p.focus == "" {
@@ -67,8 +67,8 @@ func (p *Pane) moveActions() []pane.Action {
 	var out []pane.Action
 	for _, d := range []struct {
 		key, word string
-		side      canvas.Side
-	}{{"up", "above", canvas.North}, {"down", "below", canvas.South}, {"left", "on the left", canvas.West}, {"right", "on the right", canvas.East}} {
+		side      diagram.Side
+	}{{"up", "above", diagram.North}, {"down", "below", diagram.South}, {"left", "on the left", diagram.West}, {"right", "on the right", diagram.East}} {
 		out = append(out,
 			pane.Action{ID: "topology." + d.key, Key: d.key, Title: "Select the box " + d.word, Off: empty, Do: func() []pane.Intent { return p.step(d.side) }},
 			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: "Scroll " + d.key, Off: whole, Do: quiet(func() { p.pan(d.side, 3) })})
@@ -160,7 +160,7 @@ func (p *Pane) turnTo(s subject) {
 			}
 		}
 	}
-	p.subject, p.chosen, p.focus, p.way, p.at = s, true, "", nil, canvas.Point{}
+	p.subject, p.chosen, p.focus, p.way, p.at = s, true, "", nil, diagram.Point{}
 	p.sel, p.wanted = next, ""
 	p.pic = nil
 	p.refresh()
@@ -168,7 +168,7 @@ func (p *Pane) turnTo(s subject) {
 }
 
 func (p *Pane) reset() {
-	p.zoom, p.at, p.stale = canvas.Names, canvas.Point{}, true
+	p.zoom, p.at, p.stale = diagram.Names, diagram.Point{}, true
 	p.refresh()
 }
 

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/diagram/scene"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/tui/canvas"
-	"github.com/roboconf/workbench/tui/canvas/scene"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -33,9 +33,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 		foot = min(len(p.way.steps)+1, h/3)
 	}
 	p.layout(w, h-1, foot)
-	b := brush{p: p, g: g.Sub(cell.Rect{W: w, H: p.sight()}), t: f.Theme, focused: f.Focused, sel: p.box(), set: canvas.Unicode()}
+	b := brush{p: p, g: g.Sub(cell.Rect{W: w, H: p.sight()}), t: f.Theme, focused: f.Focused, sel: p.box(), set: diagram.Unicode()}
 	if b.t.Glyphs().H == "-" {
-		b.set = canvas.ASCII()
+		b.set = diagram.ASCII()
 	}
 	b.lines()
 	b.messages()
@@ -68,7 +68,7 @@ type brush struct {
 	p       *Pane
 	g       *cell.Grid
 	t       *theme.Theme
-	set     *canvas.Charset
+	set     *diagram.Charset
 	focused bool
 	sel     int
 }
@@ -77,8 +77,8 @@ type brush struct {
 func (b *brush) lines() {
 	w, h := b.g.Size()
 	at := b.p.at
-	b.p.pic.Cells(cell.Rect{X: at.X, Y: at.Y, W: w, H: h}, func(c canvas.Cell) {
-		lit := c.Wire >= 0 && b.p.lit[canvas.Point{X: c.X + at.X, Y: c.Y + at.Y}]
+	b.p.pic.Cells(cell.Rect{X: at.X, Y: at.Y, W: w, H: h}, func(c diagram.Cell) {
+		lit := c.Wire >= 0 && b.p.lit[diagram.Point{X: c.X + at.X, Y: c.Y + at.Y}]
 		role, heavy := theme.Border, false
 		switch {
 		case c.Box >= 0 && c.Box == b.sel:
@@ -110,17 +110,17 @@ func (b *brush) boxes() {
 	}
 }
 
-func (b *brush) box(i int, box *canvas.Box) {
+func (b *brush) box(i int, box *diagram.Box) {
 	state, running := b.p.state(box.ID)
 	look := pane.LookAt(b.t, state)
 	for _, t := range box.Texts {
 		style := b.t.Style(theme.Muted)
 		switch t.Kind {
-		case canvas.Name:
+		case diagram.Name:
 			style = b.name(i, running && state.State == lifecycle.NotDeployed)
-		case canvas.Kind:
+		case diagram.Kind:
 			style = b.t.Style(theme.SynType)
-		case canvas.Tag:
+		case diagram.Tag:
 			_, role := pane.RolloutTag(b.t, state)
 			style = b.t.Style(role)
 		}
@@ -138,7 +138,7 @@ func (b *brush) box(i int, box *canvas.Box) {
 	for k := range box.DotCount {
 		if s, ok := b.p.state(box.Hidden[k]); ok {
 			inner := pane.LookAt(b.t, s)
-			b.put(canvas.Point{X: box.Dots.X + k, Y: box.Dots.Y}, inner.Glyph, b.t.Style(inner.Role))
+			b.put(diagram.Point{X: box.Dots.X + k, Y: box.Dots.Y}, inner.Glyph, b.t.Style(inner.Role))
 		}
 	}
 	if at, ok := box.SelfAt(); ok {
@@ -147,7 +147,7 @@ func (b *brush) box(i int, box *canvas.Box) {
 }
 
 // unmarked draws the border where the glyph of the state would be if the application ran.
-func (b *brush) unmarked(i int, box *canvas.Box) {
+func (b *brush) unmarked(i int, box *diagram.Box) {
 	if box.Leaf || box.Mark.Y != box.Y {
 		return
 	}
@@ -158,9 +158,9 @@ func (b *brush) unmarked(i int, box *canvas.Box) {
 	case b.p.way != nil && !b.p.aside(i):
 		role = theme.Link
 	}
-	border := b.set.Glyph(canvas.Cell{Arms: canvas.ArmE | canvas.ArmW}, i == b.sel)
+	border := b.set.Glyph(diagram.Cell{Arms: diagram.ArmE | diagram.ArmW}, i == b.sel)
 	for x := range 2 {
-		b.put(canvas.Point{X: box.Mark.X + x, Y: box.Y}, border, b.t.Style(role))
+		b.put(diagram.Point{X: box.Mark.X + x, Y: box.Y}, border, b.t.Style(role))
 	}
 }
 
@@ -179,7 +179,7 @@ func (b *brush) name(i int, pale bool) cell.Style {
 	return style
 }
 
-func (b *brush) put(at canvas.Point, text string, s cell.Style) {
+func (b *brush) put(at diagram.Point, text string, s cell.Style) {
 	b.g.Put(at.X-b.p.at.X, at.Y-b.p.at.Y, text, s)
 }
 
@@ -276,8 +276,8 @@ func (p *Pane) tally() string {
 }
 
 // The two directions in which an edge is read.
-func importsFrom(e canvas.Edge) (here, there string) { return e.From, e.To }
-func exportsTo(e canvas.Edge) (here, there string)   { return e.To, e.From }
+func importsFrom(e diagram.Edge) (here, there string) { return e.From, e.To }
+func exportsTo(e diagram.Edge) (here, there string)   { return e.To, e.From }
 
 // Spoken returns the picture as text, with a line for each visible box, for the plain mode.
 func (p *Pane) Spoken() []string {
@@ -302,7 +302,7 @@ func (p *Pane) Spoken() []string {
 }
 
 // neighbours lists the boxes at the other end of a box's edges, without duplicates.
-func (p *Pane) neighbours(id string, ends func(canvas.Edge) (here, there string)) string {
+func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string)) string {
 	const most = 3
 	var out []string
 	seen := map[string]bool{}

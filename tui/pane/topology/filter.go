@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/roboconf/workbench/tui/canvas"
+	"github.com/roboconf/workbench/diagram"
 )
 
 // filter selects boxes by words, all of which must match. A word matches a part of the path, the name or the
@@ -43,7 +43,7 @@ func parseFilter(text string) filter {
 }
 
 // match reports whether the filter selects a box. state is the word for its state, "" if it is not running.
-func (f filter) match(n canvas.Node, state string) bool {
+func (f filter) match(n diagram.Node, state string) bool {
 	for _, w := range f.words {
 		if w.match(n, state) == w.not {
 			return false
@@ -52,7 +52,7 @@ func (f filter) match(n canvas.Node, state string) bool {
 	return true
 }
 
-func (w word) match(n canvas.Node, state string) bool {
+func (w word) match(n diagram.Node, state string) bool {
 	switch {
 	case w.re != nil:
 		return w.re.MatchString(n.ID)

@@ -3,7 +3,7 @@ package topology
 import (
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/roboconf/workbench/tui/canvas"
+	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -48,7 +48,7 @@ func (p *Pane) narrow(text string) {
 }
 
 // step moves the selection to the nearest box in a direction. If nothing is selected, it selects the first box.
-func (p *Pane) step(side canvas.Side) []pane.Intent {
+func (p *Pane) step(side diagram.Side) []pane.Intent {
 	i := p.box()
 	if i < 0 {
 		return p.selectBox(0)
@@ -108,13 +108,13 @@ func nearest(at, size, x, n int) int {
 }
 
 // pan moves the window.
-func (p *Pane) pan(side canvas.Side, n int) {
+func (p *Pane) pan(side diagram.Side, n int) {
 	switch side {
-	case canvas.North:
+	case diagram.North:
 		p.at.Y -= n
-	case canvas.South:
+	case diagram.South:
 		p.at.Y += n
-	case canvas.West:
+	case diagram.West:
 		p.at.X -= 2 * n
 	default:
 		p.at.X += 2 * n
@@ -147,7 +147,7 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 		if at.Button != tea.MouseLeft || p.pic == nil {
 			return nil
 		}
-		p.drag = &canvas.Point{X: at.X, Y: at.Y}
+		p.drag = &diagram.Point{X: at.X, Y: at.Y}
 		if at.Y < p.sight() {
 			return p.selectBox(p.pic.At(at.X+p.at.X, at.Y+p.at.Y))
 		}
@@ -155,7 +155,7 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 		if p.drag != nil {
 			p.at.X += p.drag.X - at.X
 			p.at.Y += p.drag.Y - at.Y
-			*p.drag = canvas.Point{X: at.X, Y: at.Y}
+			*p.drag = diagram.Point{X: at.X, Y: at.Y}
 			p.clamp()
 		}
 	case tea.MouseReleaseMsg:
@@ -172,9 +172,9 @@ func (p *Pane) wheel(msg tea.MouseWheelMsg) {
 	case msg.Mod.Contains(tea.ModCtrl) && msg.Button == tea.MouseWheelDown:
 		p.zoomTo(p.zoom - 1)
 	case msg.Button == tea.MouseWheelLeft, msg.Button == tea.MouseWheelUp && msg.Mod.Contains(tea.ModShift):
-		p.pan(canvas.West, 3)
+		p.pan(diagram.West, 3)
 	case msg.Button == tea.MouseWheelRight, msg.Button == tea.MouseWheelDown && msg.Mod.Contains(tea.ModShift):
-		p.pan(canvas.East, 3)
+		p.pan(diagram.East, 3)
 	default:
 		p.at.Y += pane.Wheel(msg)
 		p.clamp()
@@ -182,8 +182,8 @@ func (p *Pane) wheel(msg tea.MouseWheelMsg) {
 }
 
 // zoomTo changes the zoom and ignores values outside of the range. Zoom is unsigned, so one below the first is 255.
-func (p *Pane) zoomTo(z canvas.Zoom) {
-	if z > canvas.Details {
+func (p *Pane) zoomTo(z diagram.Zoom) {
+	if z > diagram.Details {
 		return
 	}
 	p.zoom, p.stale = z, true

@@ -3,8 +3,8 @@ package topology
 import (
 	"time"
 
-	"github.com/roboconf/workbench/tui/canvas"
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -22,8 +22,8 @@ const (
 type passing struct {
 	live.Delivery
 	age time.Duration
-	way []canvas.Point // from the exporter to the importer, in pic; empty if the picture does not contain it
-	pic *canvas.Picture
+	way []diagram.Point // from the exporter to the importer, in pic; empty if the picture does not contain it
+	pic *diagram.Picture
 }
 
 // send starts the animation of the messages between two views of a run.
@@ -68,7 +68,7 @@ func (p *Pane) lasting() time.Duration {
 }
 
 // route returns the path of a message in the current picture.
-func (p *Pane) route(m *passing) []canvas.Point {
+func (p *Pane) route(m *passing) []diagram.Point {
 	if m.pic == p.pic {
 		return m.way
 	}
@@ -119,7 +119,7 @@ func (b *brush) messages() {
 }
 
 // relight changes the colour of a cell.
-func (b *brush) relight(c canvas.Point, role theme.Role) {
+func (b *brush) relight(c diagram.Point, role theme.Role) {
 	at := b.cell(c)
 	if text, _ := b.g.At(at.X, at.Y); text != "" && text != " " {
 		b.g.Restyle(at, func(cell.Style) cell.Style { return b.t.Style(role) })
@@ -127,6 +127,6 @@ func (b *brush) relight(c canvas.Point, role theme.Role) {
 }
 
 // cell returns the cell of the pane that shows a point of the picture.
-func (b *brush) cell(c canvas.Point) cell.Rect {
+func (b *brush) cell(c diagram.Point) cell.Rect {
 	return cell.Rect{X: c.X - b.p.at.X, Y: c.Y - b.p.at.Y, W: 1, H: 1}
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"io"
 
-	"github.com/roboconf/workbench/tui/canvas/export"
+	"github.com/roboconf/workbench/diagram/export"
 	"github.com/roboconf/workbench/tui/pane"
 )
 

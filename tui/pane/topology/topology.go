@@ -7,11 +7,11 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/diagram/scene"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/tui/canvas"
-	"github.com/roboconf/workbench/tui/canvas/scene"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -26,7 +26,7 @@ type Pane struct {
 
 	subject subject
 	chosen  bool // the user selected the subject
-	zoom    canvas.Zoom
+	zoom    diagram.Zoom
 	focus   string // show only this box and its neighbours; "" for all boxes
 	filter  filter
 	typing  bool // the filter is being edited
@@ -34,22 +34,22 @@ type Pane struct {
 	sel     string // path or type of the selected box
 	wanted  string // a selection for which there is no box yet
 
-	graph    canvas.Graph // the unfiltered graph
-	drawn    scene.Key    // key of graph
-	pic      *canvas.Picture
+	graph    diagram.Graph // the unfiltered graph
+	drawn    scene.Key     // key of graph
+	pic      *diagram.Picture
 	stale    bool // pic does not match the current graph, zoom or window
 	statuses map[string]manager.Status
-	lit      map[canvas.Point]bool // cells of the highlighted wires
-	way      *way                  // nil if no dependency is explained
-	on       []bool                // by index of the box: whether it is part of way
+	lit      map[diagram.Point]bool // cells of the highlighted wires
+	way      *way                   // nil if no dependency is explained
+	on       []bool                 // by index of the box: whether it is part of way
 	messages []passing
 	still    bool         // animations are disabled
 	look     *theme.Theme // theme with the language of the details; nil for English
 
-	w, h int          // size of the window in the last frame, without the line below
-	foot int          // number of rows that the explanation of way needs
-	at   canvas.Point // the top left cell of the picture in the window
-	drag *canvas.Point
+	w, h int           // size of the window in the last frame, without the line below
+	foot int           // number of rows that the explanation of way needs
+	at   diagram.Point // the top left cell of the picture in the window
+	drag *diagram.Point
 }
 
 // subject selects what the picture shows.
@@ -61,7 +61,7 @@ const (
 )
 
 // New returns an empty picture.
-func New() *Pane { return &Pane{zoom: canvas.Names, stale: true} }
+func New() *Pane { return &Pane{zoom: diagram.Names, stale: true} }
 
 // ID returns "topology".
 func (p *Pane) ID() string { return "topology" }
@@ -75,7 +75,7 @@ func (p *Pane) Title() string { return "Topology" }
 // State returns the subject and the zoom.
 func (p *Pane) State() string {
 	text := map[subject]string{instances: "instances", types: "components"}[p.subject]
-	text += map[canvas.Zoom]string{canvas.Machines: ", machines only", canvas.Names: "", canvas.Details: ", with details"}[p.zoom]
+	text += map[diagram.Zoom]string{diagram.Machines: ", machines only", diagram.Names: "", diagram.Details: ", with details"}[p.zoom]
 	if p.focus != "" {
 		text += ", around " + p.focus
 	}
@@ -144,7 +144,7 @@ func (p *Pane) refresh() {
 			p.subject = types
 		}
 	}
-	key := scene.Key{App: p.app, Types: p.subject == types, Bare: p.zoom != canvas.Details}
+	key := scene.Key{App: p.app, Types: p.subject == types, Bare: p.zoom != diagram.Details}
 	if p.view != nil && p.subject == instances {
 		for _, s := range p.view.Statuses {
 			present := scene.Present{Path: s.Path, Component: s.Component, For: strings.Join(s.For, ", ")}
@@ -179,8 +179,8 @@ func (p *Pane) refresh() {
 }
 
 // alike reports whether a graph looks the same as the current one.
-func (p *Pane) alike(g canvas.Graph) bool {
-	return slices.Equal(g.Edges, p.graph.Edges) && slices.EqualFunc(g.Nodes, p.graph.Nodes, func(a, b canvas.Node) bool {
+func (p *Pane) alike(g diagram.Graph) bool {
+	return slices.Equal(g.Edges, p.graph.Edges) && slices.EqualFunc(g.Nodes, p.graph.Nodes, func(a, b diagram.Node) bool {
 		return a.ID == b.ID && a.Parent == b.Parent && a.Name == b.Name && a.Kind == b.Kind && a.Machine == b.Machine &&
 			a.Tag == b.Tag && a.Mark == b.Mark && a.Summary == b.Summary && slices.Equal(a.Lines, b.Lines)
 	})
@@ -219,13 +219,13 @@ func (p *Pane) follow(s pane.Selected) {
 }
 
 // show returns the visible part of the graph.
-func (p *Pane) show() canvas.Graph {
+func (p *Pane) show() diagram.Graph {
 	g := p.graph
 	if p.focus != "" {
 		g = g.Around(p.focus)
 	}
 	if p.filter.text != "" {
-		g = g.Keep(func(n canvas.Node) bool { return p.filter.match(n, p.word(n.ID)) })
+		g = g.Keep(func(n diagram.Node) bool { return p.filter.match(n, p.word(n.ID)) })
 	}
 	return g
 }
@@ -246,7 +246,7 @@ func (p *Pane) layout(w, h, foot int) {
 	}
 	old, was := p.pic, p.corner()
 	p.w, p.h, p.foot = w, h, foot
-	p.pic = canvas.Layout(p.show(), canvas.Options{Width: w, Height: h, Zoom: p.zoom}, p.pic)
+	p.pic = diagram.Layout(p.show(), diagram.Options{Width: w, Height: h, Zoom: p.zoom}, p.pic)
 	p.stale = false
 	if is := p.corner(); old != nil && was != nil && is != nil {
 		p.at.X += is.X - was.X
@@ -258,12 +258,12 @@ func (p *Pane) layout(w, h, foot int) {
 }
 
 // corner returns the top left cell of the selected box in the picture.
-func (p *Pane) corner() *canvas.Point {
+func (p *Pane) corner() *diagram.Point {
 	i := p.box()
 	if i < 0 {
 		return nil
 	}
-	return &canvas.Point{X: p.pic.Boxes[i].X, Y: p.pic.Boxes[i].Y}
+	return &diagram.Point{X: p.pic.Boxes[i].X, Y: p.pic.Boxes[i].Y}
 }
 
 // box returns the index of the selected box; -1 for none.
@@ -289,7 +289,7 @@ func (p *Pane) boxOf(id string) int {
 
 // light computes the cells of the wires between the selected box, including its contents, and its neighbours.
 func (p *Pane) light() {
-	p.lit = map[canvas.Point]bool{}
+	p.lit = map[diagram.Point]bool{}
 	if p.way != nil && p.pic != nil {
 		p.lightWay()
 		return

@@ -6,15 +6,15 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/samples"
-	"github.com/roboconf/workbench/tui/canvas"
-	"github.com/roboconf/workbench/tui/cell"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -427,6 +427,6 @@ func FuzzKeys(f *testing.F) {
 		if d.p.pic != nil && d.p.sel != "" && !d.p.typing && d.p.filter.text == "" && d.p.focus == "" && !d.p.knows(d.p.sel) {
 			t.Errorf("%q is selected, which nobody knows", d.p.sel)
 		}
-		_ = canvas.Names
+		_ = diagram.Names
 	})
 }

@@ -3,8 +3,8 @@ package topology
 import (
 	"fmt"
 
-	"github.com/roboconf/workbench/tui/canvas"
-	"github.com/roboconf/workbench/tui/cell"
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -12,7 +12,7 @@ import (
 // way is the dependency of one box on another. It is highlighted in the picture and explained below it.
 type way struct {
 	from, to string
-	steps    []canvas.Step
+	steps    []diagram.Step
 }
 
 // wayAction returns the action that explains how the selected box depends on another one.
@@ -87,7 +87,7 @@ func (p *Pane) lightWay() {
 	p.on = make([]bool, len(p.pic.Boxes))
 	for _, s := range p.way.steps {
 		a, b := put(s.From), put(s.To)
-		if s.Link != canvas.Imports || a < 0 || b < 0 {
+		if s.Link != diagram.Imports || a < 0 || b < 0 {
 			continue
 		}
 		cells, _ := p.pic.Path(p.pic.Boxes[a].ID, p.pic.Boxes[b].ID)
@@ -111,7 +111,7 @@ func (p *Pane) revealWay() {
 		}
 	}
 	if !all.Empty() {
-		p.at = canvas.Point{X: nearest(p.at.X, p.w, all.X, all.W), Y: nearest(p.at.Y, p.sight(), all.Y, all.H)}
+		p.at = diagram.Point{X: nearest(p.at.X, p.w, all.X, all.W), Y: nearest(p.at.Y, p.sight(), all.Y, all.H)}
 	}
 }
 
@@ -138,11 +138,11 @@ func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 }
 
 // sentence returns the text of a step. Its subject is in the line above.
-func sentence(s canvas.Step) string {
+func sentence(s diagram.Step) string {
 	switch {
-	case s.Link == canvas.Stands:
+	case s.Link == diagram.Stands:
 		return fmt.Sprintf("runs on %s", s.To)
-	case s.Link == canvas.Holds:
+	case s.Link == diagram.Holds:
 		return fmt.Sprintf("contains %s", s.To)
 	case s.Optional:
 		return fmt.Sprintf("can import %s from %s", s.Label, s.To)

@@ -1,0 +1,236 @@
+// Package diagram lays out a graph as nested boxes with arrows on a grid of cells.
+//
+// Boxes are nested for containment; arrows lead from importers to exporters. All functions are deterministic: the
+// same graph, options and previous picture give the same picture. Colours are added by the caller.
+package diagram
+
+import "github.com/roboconf/workbench/internal/cell"
+
+// Graph is the input. Unknown parents, cycles and duplicate names are repaired silently.
+type Graph struct {
+	Nodes []Node
+	Edges []Edge
+}
+
+// Node is a box.
+type Node struct {
+	ID      string // unique; duplicates are ignored
+	Parent  string // ID of the box around it; "" for none
+	Name    string
+	Tag     string   // a short remark; shown at every zoom
+	Kind    string   // its types; shown at Details
+	Lines   []string // what it imports and exports; shown at Details
+	Summary string   // summary of its contents; shown at Machines
+	Machine bool     // also shown at Machines inside another box
+	Mark    bool     // reserve space for the glyph of a state
+}
+
+// Edge leads from an importer to an exporter. Edges with the same label are drawn as one net if this does not change
+// their meaning.
+type Edge struct {
+	From, To string // IDs
+	Label    string // the prefix that is imported
+	Optional bool   // drawn dashed
+}
+
+// Zoom is the level of detail.
+type Zoom uint8
+
+// The levels, from low to high.
+const (
+	Machines Zoom = iota // roots and machines, with a summary of their contents
+	Names                // every box with its name
+	Details              // kinds, imports and exports as well
+)
+
+// Flow is the direction of the arrows.
+type Flow uint8
+
+// The flows.
+const (
+	Auto  Flow = iota // the one that fits better
+	Down              // importers are above
+	Right             // importers are on the left
+)
+
+// Options are the size of the window and the preferences.
+type Options struct {
+	Width, Height int // size of the window in cells; 80 and 24 if not positive
+	Zoom          Zoom
+	Flow          Flow
+}
+
+// Picture is a computed layout. It is immutable.
+type Picture struct {
+	W, H  int
+	Flow  Flow
+	Zoom  Zoom
+	Boxes []Box // containers before their contents
+	Wires []Wire
+
+	byID map[string]int
+}
+
+// Box is a node with its position.
+type Box struct {
+	cell.Rect
+	ID      string
+	Parent  int // index of the box around it, -1 for none
+	Depth   int
+	Leaf    bool     // contains no box
+	Self    bool     // imports its own exports
+	Texts   []Text   // the first is the name
+	Mark    Point    // position of the state's glyph; only valid if HasMark
+	HasMark bool     // has room for the glyph
+	Hidden  []string // nodes inside that are not shown at this zoom
+	// position of the first glyph for hidden nodes, the others are right of it; only valid if DotCount > 0
+	Dots     Point
+	DotCount int // number of hidden nodes whose glyph fits
+}
+
+// Point is a cell.
+type Point struct{ X, Y int }
+
+// TextKind is the purpose of a text.
+type TextKind uint8
+
+// The kinds of text.
+const (
+	Name TextKind = iota
+	Kind
+	Detail
+	Tag
+)
+
+// Text is a run of text in a box.
+type Text struct {
+	Point
+	Kind TextKind
+	Text string
+}
+
+// Wire is a net that connects all importers of something with all its exporters.
+type Wire struct {
+	Labels []string // sorted
+	Lines  []Line
+	Ends   []End // sorted by box
+}
+
+// Line is a straight segment of a wire, including both ends. It goes right or down.
+type Line struct {
+	X1, Y1, X2, Y2 int
+	Dashed         bool
+}
+
+// Side is a side of a box.
+type Side uint8
+
+// The sides.
+const (
+	North Side = iota
+	East
+	South
+	West
+)
+
+// End is where a wire meets the border of a box.
+type End struct {
+	Point
+	Box      int
+	Side     Side // of the box
+	Inside   bool // the wire comes from inside the box
+	Imports  bool
+	Exports  bool // has an arrow head
+	Optional bool // imports, and works without it
+}
+
+// Layout computes a picture. prev is an earlier picture of a similar graph, or nil; existing boxes keep their order.
+func Layout(g Graph, o Options, prev *Picture) *Picture {
+	o = o.normal()
+	t := prepare(g, o.Zoom)
+	better := fresh
+	if follows(prev, o) {
+		better = turned
+	}
+	levels, labels := t.levels(), make([]label, len(t.nodes))
+	t.arrange(levels, t.remember(prev, o.Zoom))
+	for i := range t.nodes {
+		labels[i] = labelOf(&t.nodes[i], o.Zoom, o.Width)
+	}
+	var best *drawer
+	for _, f := range candidates(o, prev) {
+		if best != nil {
+			if best.score()*better <= 1 {
+				break // no score is below 1
+			}
+			levels = copyLevels(levels)
+		}
+		d := &drawer{t: t, levels: levels, labels: labels, flow: f, gap: spacings[f], o: o}
+		d.size = make([]extent, len(t.nodes))
+		d.measure(0)
+		if best == nil || d.score() < best.score()*better {
+			best = d
+		}
+	}
+	return best.place()
+}
+
+// fresh and turned are the factors by which the score of the second flow must be better than that of the first, for a
+// new picture and for one that the user already sees. They prevent that the flow changes for a small improvement.
+const (
+	fresh  = 0.85
+	turned = 0.5
+)
+
+// follows reports whether the picture replaces an earlier one.
+func follows(prev *Picture, o Options) bool {
+	return prev != nil && prev.Zoom == o.Zoom && len(prev.Boxes) > 0
+}
+
+func (o Options) normal() Options {
+	if o.Width <= 0 {
+		o.Width = 80
+	}
+	if o.Height <= 0 {
+		o.Height = 24
+	}
+	return o
+}
+
+// candidates returns the flows to try, the preferred one first.
+func candidates(o Options, prev *Picture) []Flow {
+	if o.Flow == Down || o.Flow == Right {
+		return []Flow{o.Flow}
+	}
+	first := Down
+	if o.Width > 3*o.Height {
+		first = Right
+	}
+	if follows(prev, o) {
+		first = prev.Flow
+	}
+	if first == Down {
+		return []Flow{Down, Right}
+	}
+	return []Flow{Right, Down}
+}
+
+// score rates how badly a picture fits the window: 1 if it is completely visible. Horizontal scrolling counts more
+// than vertical.
+func (d *drawer) score() float64 {
+	size := d.point(d.size[0].along, d.size[0].across)
+	s := max(1, float64(size.Y)/float64(d.o.Height))
+	if over := float64(size.X) / float64(d.o.Width); over > 1 {
+		s *= over * over
+	}
+	return s
+}
+
+// Find returns the index of a box by ID; ok is false if there is none.
+func (p *Picture) Find(id string) (int, bool) {
+	if p == nil {
+		return 0, false
+	}
+	i, ok := p.byID[id]
+	return i, ok
+}

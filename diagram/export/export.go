@@ -1,0 +1,149 @@
+// Package export writes a graph as SVG, PNG, DOT, Mermaid or text.
+package export
+
+import (
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/diagram"
+)
+
+// Options are the options of an exported picture.
+type Options struct {
+	Title string
+	Zoom  diagram.Zoom
+	Width int  // width of the picture in characters; 100 if not positive. DOT and Mermaid have their own layout
+	ASCII bool // only for text: use ASCII characters only
+}
+
+// Writer writes a document.
+type Writer func(w io.Writer, g diagram.Graph, o Options) error
+
+// Formats returns the names of the formats.
+func Formats() []string { return []string{"svg", "png", "dot", "mermaid", "text"} }
+
+// endings maps each format to its file extensions, the usual one first.
+var endings = map[string][]string{
+	"svg": {".svg"}, "png": {".png"}, "dot": {".dot", ".gv"}, "mermaid": {".mmd", ".mermaid"}, "text": {".txt", ".text"},
+}
+
+// ForFile returns the writer for a file name; the error lists the supported extensions.
+func ForFile(name string) (Writer, error) {
+	var usual []string
+	for _, format := range Formats() {
+		if slices.Contains(endings[format], strings.ToLower(path.Ext(name))) {
+			return Find(format)
+		}
+		usual = append(usual, endings[format][0])
+	}
+	return nil, fmt.Errorf("%s is no name for a picture: end it with %s", name, strings.Join(usual, ", "))
+}
+
+// Find returns the writer of a format; the error lists the formats.
+func Find(format string) (Writer, error) {
+	writers := map[string]Writer{"svg": SVG, "png": PNG, "dot": DOT, "mermaid": Mermaid, "text": Text}
+	if w := writers[format]; w != nil {
+		return w, nil
+	}
+	return nil, fmt.Errorf("unknown format %q: use one of %s", format, strings.Join(Formats(), ", "))
+}
+
+// layout returns the picture of a document, with the requested width and any height.
+func layout(g diagram.Graph, o Options) *diagram.Picture {
+	width := o.Width
+	if width <= 0 {
+		width = 100
+	}
+	for i := range g.Nodes {
+		g.Nodes[i].Mark = false // a document has no states
+	}
+	return diagram.Layout(g, diagram.Options{Width: width, Height: max(width*2/5, 10), Zoom: o.Zoom}, nil)
+}
+
+// Text writes the picture as the terminal shows it.
+func Text(w io.Writer, g diagram.Graph, o Options) error {
+	set := diagram.Unicode()
+	if o.ASCII {
+		set = diagram.ASCII()
+	}
+	g.Nodes = slices.Clone(g.Nodes)
+	text := layout(g, o).Text(set)
+	if o.ASCII {
+		text = strings.Map(func(r rune) rune {
+			if r >= 0x80 {
+				return '?'
+			}
+			return r
+		}, text)
+	}
+	_, err := io.WriteString(w, text)
+	return err
+}
+
+// title returns the title of the document.
+func (o Options) title() string {
+	if o.Title == "" {
+		return "Topology"
+	}
+	return o.Title
+}
+
+// shown returns the graph as it is visible at a zoom, for formats with their own layout: hidden boxes are removed,
+// and their edges lead to the container.
+func shown(g diagram.Graph, z diagram.Zoom) (diagram.Graph, map[string]bool) {
+	p := diagram.Layout(g, diagram.Options{Zoom: z}, nil)
+	instead := map[string]string{}
+	holds := map[string]bool{}
+	for _, b := range p.Boxes {
+		instead[b.ID] = b.ID
+		for _, id := range b.Hidden {
+			instead[id] = b.ID
+		}
+		if b.Parent >= 0 {
+			holds[p.Boxes[b.Parent].ID] = true
+		}
+	}
+	out := diagram.Graph{}
+	done := map[string]bool{}
+	for _, n := range g.Nodes {
+		i, ok := p.Find(n.ID)
+		if !ok || done[n.ID] {
+			continue
+		}
+		done[n.ID] = true
+		n.Parent = ""
+		if up := p.Boxes[i].Parent; up >= 0 {
+			n.Parent = p.Boxes[up].ID
+		}
+		out.Nodes = append(out.Nodes, n)
+	}
+	seen := map[diagram.Edge]bool{}
+	for _, e := range g.Edges {
+		inner := e.From != e.To
+		e.From, e.To = instead[e.From], instead[e.To]
+		if e.From == "" || e.To == "" || inner && e.From == e.To || seen[e] {
+			continue
+		}
+		seen[e] = true
+		out.Edges = append(out.Edges, e)
+	}
+	return out, holds
+}
+
+// caption returns the lines of text in a box.
+func caption(n diagram.Node, z diagram.Zoom) []string {
+	lines := []string{n.Name}
+	switch {
+	case z == diagram.Machines && n.Summary != "":
+		lines = append(lines, n.Summary)
+	case z == diagram.Details:
+		if n.Kind != "" {
+			lines[0] += " : " + n.Kind
+		}
+		lines = append(lines, n.Lines...)
+	}
+	return lines
+}

@@ -1,0 +1,209 @@
+package export
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/diagram"
+)
+
+// The size of a cell and the margin around the picture, in pixels.
+const (
+	cellW, cellH = 8, 18
+	margin       = 12
+	headline     = 28
+)
+
+// style is the style sheet: dark on light, with enough contrast for reading and printing.
+const style = `
+text { font: 13px ui-monospace, "DejaVu Sans Mono", Menlo, Consolas, monospace; fill: #1f2933; white-space: pre; }
+.headline { font: bold 15px system-ui, "DejaVu Sans", sans-serif; }
+.box rect { fill: #ffffff; stroke: #52606d; stroke-width: 1.2; }
+.depth0 > rect { fill: #f3f6f9; }
+.depth1 > rect { fill: #ffffff; }
+.depth2 > rect { fill: #f8fafc; }
+.depth0 > .name { font-weight: bold; }
+.title { stroke: #ffffff; stroke-width: 10px; stroke-linejoin: round; paint-order: stroke; }
+.kind { fill: #0b6e63; }
+.detail { fill: #52606d; }
+.wire path { fill: none; stroke: #2b6cb0; stroke-width: 1.4; }
+.wire .dashed { stroke-dasharray: 5 4; }
+.wire polygon { fill: #2b6cb0; }
+.wire:hover path { stroke-width: 3; }
+.self { fill: #2b6cb0; }
+`
+
+// SVG writes the picture as an image with a light background. IDs are made from those of the graph, so that a change of
+// the graph is a small change of the document.
+func SVG(w io.Writer, g diagram.Graph, o Options) error {
+	g.Nodes = slices.Clone(g.Nodes)
+	p := layout(g, o)
+	var b bytes.Buffer
+	d := drawing{out: &b, p: p, names: map[string]string{}}
+	for _, n := range g.Nodes {
+		d.names[n.ID] = n.Name
+	}
+	width, height := p.W*cellW+2*margin, p.H*cellH+2*margin+headline
+	d.put("<?xml version=\"1.0\"?>\n<svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %[1]d %[2]d\" xmlns=\"http://www.w3.org/2000/svg\""+
+		" role=\"img\" aria-labelledby=\"title desc\">\n", width, height)
+	d.tag("title", "title", o.title())
+	d.tag("desc", "desc", describe(g, p))
+	d.put("<style>%s</style>\n<rect width=\"%d\" height=\"%d\" fill=\"#ffffff\"/>\n", style, width, height)
+	d.text(margin, margin+14, "headline", o.title())
+	d.put("<g transform=\"translate(%d,%d)\">\n", margin, margin+headline)
+	d.boxes()
+	for i := range p.Wires {
+		d.wire(&p.Wires[i])
+	}
+	d.put("</g>\n</svg>\n")
+	_, err := w.Write(b.Bytes())
+	return err
+}
+
+// describe returns a text alternative for users who cannot see the picture.
+func describe(g diagram.Graph, p *diagram.Picture) string {
+	edges := 0
+	for _, e := range g.Edges {
+		if e.From != e.To {
+			edges++
+		}
+	}
+	text := fmt.Sprintf("%d boxes, %d imports. ", len(p.Boxes), edges)
+	const most = 40
+	for i, e := range g.Edges {
+		if i == most {
+			return text + "And more."
+		}
+		text += e.From + " needs " + e.To + ". "
+	}
+	return strings.TrimSpace(text)
+}
+
+type drawing struct {
+	out   *bytes.Buffer
+	p     *diagram.Picture
+	names map[string]string
+}
+
+// put writes markup. Texts of users must be escaped with xmlText.
+func (d *drawing) put(format string, args ...any) { fmt.Fprintf(d.out, format, args...) }
+
+// tag writes an element that has an ID and contains only text.
+func (d *drawing) tag(name, id, text string) {
+	d.put("<%s id=%q>%s</%s>\n", name, id, xmlText(text), name)
+}
+
+func (d *drawing) text(x, y int, class, s string) {
+	d.put("<text x=\"%d\" y=\"%d\" class=%q>%s</text>\n", x, y, class, xmlText(s))
+}
+
+// boxes writes containers before their contents, so that inner boxes are on top.
+func (d *drawing) boxes() {
+	for i := range d.p.Boxes {
+		b := &d.p.Boxes[i]
+		d.put("<g id=%q class=\"box depth%d\">\n", boxID(b.ID), min(b.Depth, 2))
+		d.put("<title>%s</title>\n", xmlText(b.ID))
+		d.put("<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" rx=\"5\"/>\n", px(b.X), py(b.Y), (b.W-1)*cellW, (b.H-1)*cellH)
+		for _, t := range b.Texts {
+			class := map[diagram.TextKind]string{diagram.Name: "name", diagram.Kind: "kind", diagram.Detail: "detail"}[t.Kind]
+			if t.Y == b.Y {
+				class += " title" // the title on the border of a container
+			}
+			d.text(t.X*cellW, t.Y*cellH+13, class, t.Text)
+		}
+		if at, ok := b.SelfAt(); ok {
+			d.text(at.X*cellW, at.Y*cellH+13, "self", diagram.Unicode().Self)
+		}
+		d.put("</g>\n")
+	}
+}
+
+// wire writes a net with its arrow heads.
+func (d *drawing) wire(w *diagram.Wire) {
+	d.put("<g class=\"wire\">\n")
+	d.put("<title>%s</title>\n", xmlText(strings.Join(w.Labels, ", ")))
+	var solid, dashed strings.Builder
+	for _, l := range w.Lines {
+		path := &solid
+		if l.Dashed {
+			path = &dashed
+		}
+		fmt.Fprintf(path, "M%d %dL%d %d", px(l.X1), py(l.Y1), px(l.X2), py(l.Y2))
+	}
+	if solid.Len() > 0 {
+		d.put("<path d=%q/>\n", solid.String())
+	}
+	if dashed.Len() > 0 {
+		d.put("<path class=\"dashed\" d=%q/>\n", dashed.String())
+	}
+	for _, e := range w.Ends {
+		if e.Exports {
+			d.head(e)
+		}
+	}
+	d.put("</g>\n")
+}
+
+// head writes an arrow head whose tip is on the border.
+func (d *drawing) head(e diagram.End) {
+	x, y := px(e.X), py(e.Y)
+	dx, dy := comesFrom(e)
+	ox, oy := dy*headHalf, dx*headHalf
+	dx, dy = dx*headLong, dy*headLong
+	d.put("<polygon points=\"%d,%d %d,%d %d,%d\"/>\n", x, y, x+dx-ox, y+dy-oy, x+dx+ox, y+dy+oy)
+}
+
+// The length of an arrow head and half of its width, in pixels.
+const headLong, headHalf = 8, 4
+
+// comesFrom returns the direction from the tip of an arrow head to its base, as one step.
+func comesFrom(e diagram.End) (dx, dy int) {
+	side := e.Side
+	if e.Inside {
+		side = (side + 2) % 4
+	}
+	switch side {
+	case diagram.North:
+		return 0, -1
+	case diagram.South:
+		return 0, 1
+	case diagram.West:
+		return -1, 0
+	}
+	return 1, 0
+}
+
+// px and py return the middle of a cell in pixels.
+func px(x int) int { return x*cellW + cellW/2 }
+func py(y int) int { return y*cellH + cellH/2 }
+
+// boxID returns a valid XML name for the ID of a box; different IDs have different names.
+func boxID(id string) string {
+	var b strings.Builder
+	b.WriteString("box-")
+	for i := range len(id) {
+		switch c := id[i]; {
+		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', c == '-':
+			b.WriteByte(c)
+		case c == '/':
+			b.WriteByte('.')
+		default:
+			fmt.Fprintf(&b, "_%02x", c)
+		}
+	}
+	return b.String()
+}
+
+// xmlText escapes text for XML. Characters that XML does not allow become blanks.
+func xmlText(s string) string {
+	s = strings.Map(func(r rune) rune {
+		if r == '\t' || r >= ' ' && r <= 0xd7ff && r != 0xfffd || r >= 0xe000 && r <= 0xfffd || r >= 0x10000 {
+			return r
+		}
+		return ' '
+	}, strings.ToValidUTF8(s, "?"))
+	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(s)
+}

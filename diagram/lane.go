@@ -1,0 +1,77 @@
+package diagram
+
+// lane is a straight line beside the rows, on which a net passes them all at once. A passage through each row looks
+// better, but their number grows with the product of nets and rows.
+type lane struct {
+	span
+	number int // from 1, counted from the rows; 0 if the net has no lane
+}
+
+// In a level with crowded more passages than boxes, nets that pass more than short rows get lanes.
+const (
+	crowded = 1000
+	short   = 1
+)
+
+// divert replaces the passages of long nets by lanes, if the level is crowded. Nets share a lane if they have no
+// channel in common.
+func (l *level) divert() {
+	if l.passages() <= crowded+len(l.items) {
+		return
+	}
+	l.lanes = make([]lane, len(l.nets))
+	starting, ending := make([][]int, len(l.rows)+1), make([][]int, len(l.rows)+1) // nets and lanes, by channel
+	for i, s := range l.spans {
+		if s.last-s.first > short {
+			starting[s.first] = append(starting[s.first], i)
+		}
+	}
+	var unused []int
+	for k, nets := range starting {
+		for _, i := range nets {
+			if len(unused) == 0 {
+				l.laneCount++
+				unused = append(unused, l.laneCount)
+			}
+			n := lane{l.spans[i], unused[len(unused)-1]}
+			l.lanes[i], l.spans[i], unused = n, span{}, unused[:len(unused)-1]
+			ending[n.last] = append(ending[n.last], n.number)
+		}
+		unused = append(unused, ending[k]...)
+	}
+}
+
+// laneOf returns the position of the lane of a net, across the flow; ok is false if it has none.
+func (l *level) laneOf(net int) (at int, ok bool) {
+	if l.lanes == nil || l.lanes[net].number == 0 {
+		return 0, false
+	}
+	return l.width + l.lanes[net].number, true
+}
+
+// onLane reports whether a position across the flow is that of a lane.
+func (l *level) onLane(at int) bool { return at > l.width && at <= l.width+l.laneCount }
+
+// touchLanes connects the runs of channel k with their lanes.
+func (l *level) touchLanes(k int, touch func(net, x int, low bool)) {
+	for i := range l.channels[k].runs {
+		net := l.channels[k].runs[i].net
+		at, ok := l.laneOf(net)
+		if ok && k > l.lanes[net].first {
+			touch(net, at, false)
+		}
+		if ok && k < l.lanes[net].last {
+			touch(net, at, true)
+		}
+	}
+}
+
+// lanes draws each lane as one line.
+func (w *wirer) lanes() {
+	for net, n := range w.l.lanes {
+		if at, ok := w.l.laneOf(net); ok {
+			y := w.at.Y + w.l.shift + at
+			w.line(net, w.track(n.first, net, at, true), y, w.track(n.last, net, at, false), y, false)
+		}
+	}
+}

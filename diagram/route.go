@@ -1,0 +1,325 @@
+package diagram
+
+import (
+	"math"
+	"slices"
+	"sort"
+)
+
+// channel is the space between two rows, in which wires turn.
+type channel struct {
+	size   int // along
+	tracks int
+	runs   []run // one for each net, then the detours
+	byNet  []int // indexes of the runs without the detours, sorted by net
+}
+
+// run is the part of a net in one channel: a line across the flow, with connections to the rows before and after.
+type run struct {
+	net       int
+	ups, lows []int // positions across the flow at which it connects to the row before, and to the row after
+	lo, hi    int
+	track     int // -1 if it is straight, without a line across
+	detour    int // index+1 of the run that it continues; 0 for none
+}
+
+// leave sets the positions at which nets leave the box. They are relative to the items until enclose adds the margin.
+func (d *drawer) leave(v int, l *level) {
+	l.exits = make([]int, len(l.nets))
+	for i := range l.exits {
+		l.exits[i] = -1
+	}
+	for _, side := range []Side{start, end} {
+		var out []int
+		for i := range l.nets {
+			if n := &l.nets[i]; n.leaves() && n.side == side {
+				out = append(out, i)
+			}
+		}
+		if len(out) == 0 {
+			continue
+		}
+		at := d.rim(v, l, side)
+		slices.SortStableFunc(out, func(a, b int) int { return compare(at[a], at[b]) })
+		for _, i := range out {
+			if len(l.nets[i].members) == 0 {
+				d.fitter.add(at[i], 0.01, d.gap.portGap)
+			} else {
+				d.fitter.add(at[i], 1, 1)
+			}
+		}
+		for k, x := range d.fitter.positions() {
+			l.exits[out[k]] = max(x, k)
+		}
+	}
+}
+
+// rim returns the mean position at which each net meets the first or the last row. A net that only the box itself
+// belongs to gets a position after the title.
+func (d *drawer) rim(v int, l *level, side Side) []float64 {
+	middle, r := float64(l.width-1)/2, l.rows[0]
+	if side == end {
+		r = l.rows[len(l.rows)-1]
+	} else if d.flow == Down {
+		title := d.labels[v].lines[0].width() + 3
+		middle = max(middle, float64(title-l.shift))
+	}
+	at, count := make([]float64, len(l.nets)), make([]int, len(l.nets))
+	for _, it := range l.items[r.first:r.last] {
+		for _, p := range it.ports[side/2] {
+			at[p.net] += float64(it.at + p.off)
+			count[p.net]++
+		}
+	}
+	for i := range at {
+		at[i] /= float64(max(count[i], 1))
+		if x, ok := l.laneOf(i); ok {
+			at[i] = float64(x)
+		} else if len(l.nets[i].members) == 0 {
+			at[i] = middle
+		}
+	}
+	return at
+}
+
+// route assigns each net a track in each channel.
+func (d *drawer) route(l *level) {
+	l.channels = make([]channel, len(l.rows)+1)
+	at := make([]int, len(l.nets)) // index+1 of the run of each net in the channel
+	for k := range l.channels {
+		c := &l.channels[k]
+		touch := func(net, x int, low bool) {
+			if at[net] == 0 {
+				c.runs = append(c.runs, run{net: net, lo: x, hi: x})
+				at[net] = len(c.runs)
+			}
+			r := &c.runs[at[net]-1]
+			r.lo, r.hi = min(r.lo, x), max(r.hi, x)
+			if low {
+				r.lows = append(r.lows, x)
+			} else {
+				r.ups = append(r.ups, x)
+			}
+		}
+		l.touches(k, touch)
+		l.touchLanes(k, touch)
+		c.byNet = make([]int, len(c.runs))
+		for i := range c.runs {
+			c.byNet[i], at[c.runs[i].net] = i, 0
+		}
+		slices.SortFunc(c.byNet, func(a, b int) int { return c.runs[a].net - c.runs[b].net })
+		c.assign(l.onLane)
+		c.size = d.room(c, k == 0 || k == len(l.rows))
+	}
+}
+
+// touches calls touch for each position at which a net touches channel k.
+func (l *level) touches(k int, touch func(net, x int, low bool)) {
+	for t := range 2 {
+		r := k - 1 + t
+		if r < 0 || r >= len(l.rows) {
+			continue
+		}
+		for _, it := range l.items[l.rows[r].first:l.rows[r].last] {
+			for _, p := range it.ports[1-t] {
+				touch(p.net, it.at+p.off, t == 1)
+			}
+		}
+	}
+	if k > 0 && k < len(l.rows) {
+		return
+	}
+	for i := range l.nets {
+		n := &l.nets[i]
+		if n.leaves() && len(n.members) > 0 && (n.side == start && k == 0 || n.side == end && k == len(l.rows)) {
+			touch(i, l.exits[i], n.side == end)
+		}
+	}
+}
+
+// room returns the size of a channel.
+func (d *drawer) room(c *channel, rim bool) int {
+	switch {
+	case c.tracks > 0:
+		return d.gap.pitch*(c.tracks-1) + 1 + 2*d.gap.lead
+	case rim:
+		return d.gap.rim
+	case len(c.runs) > 0:
+		return d.gap.wired
+	}
+	return d.gap.loose
+}
+
+// assign orders the runs so that few lines cross and none overlap, and assigns them to tracks.
+// Detours avoid the reserved positions.
+func (c *channel) assign(reserved func(int) bool) {
+	var bent []int
+	for i := range c.runs {
+		c.runs[i].track = -1
+		if c.runs[i].lo != c.runs[i].hi {
+			bent = append(bent, i)
+		}
+	}
+	if len(bent) == 0 {
+		return
+	}
+	c.order(bent)
+	c.pack(bent)
+	if more := c.detours(bent, reserved); len(more) > 0 {
+		c.pack(append(bent, more...))
+	}
+}
+
+// pack puts each run in the first track after those of the earlier runs that overlap it.
+func (c *channel) pack(bent []int) {
+	type step struct{ from, tracks int } // how many tracks are used from a position to the next step
+	skyline := []step{{from: math.MinInt}}
+	after := func(x int) int { return sort.Search(len(skyline), func(i int) bool { return skyline[i].from > x }) }
+	for _, i := range bent {
+		r := &c.runs[i]
+		r.track = 0
+		first, last := after(r.lo-1), after(r.hi+1)
+		for _, s := range skyline[first-1 : last] {
+			r.track = max(r.track, s.tracks)
+		}
+		skyline = slices.Replace(skyline, first, last, step{r.lo, r.track + 1}, step{r.hi + 1, skyline[last-1].tracks})
+		c.tracks = max(c.tracks, r.track+1)
+	}
+}
+
+// detours resolves overlaps that no order of tracks avoids. A run that would continue on top of another one at the
+// same position continues beside it, and returns in a later track.
+func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
+	if len(bent) < 2 {
+		return nil
+	}
+	from := map[int][]int{} // indexes of the runs that come from the row before, by position
+	var taken positions
+	for i := range c.runs {
+		for _, x := range c.runs[i].ups {
+			from[x] = append(from[x], i)
+			taken.add(x)
+		}
+		for _, x := range c.runs[i].lows {
+			taken.add(x)
+		}
+	}
+	for _, i := range bent {
+		for k, x := range c.runs[i].lows {
+			if !slices.ContainsFunc(from[x], func(j int) bool { return j != i && c.runs[j].track >= c.runs[i].track }) {
+				continue
+			}
+			beside := free(func(x int) bool { return taken.has(x) || reserved(x) }, x)
+			taken.add(beside)
+			r := &c.runs[i]
+			r.lows[k] = beside
+			r.lo, r.hi = min(r.lo, beside), max(r.hi, beside)
+			more = append(more, len(c.runs))
+			c.runs = append(c.runs, run{net: r.net, ups: []int{beside}, lows: []int{x}, lo: min(x, beside), hi: max(x, beside), detour: i + 1})
+		}
+	}
+	return more
+}
+
+// positions is a set of positions across the flow, with one bit for each.
+type positions []uint64
+
+func (p positions) has(x int) bool { return x/64 < len(p) && p[x/64]&(1<<(x%64)) != 0 }
+
+func (p *positions) add(x int) {
+	*p = append(*p, make(positions, max(x/64+1-len(*p), 0))...)
+	(*p)[x/64] |= 1 << (x % 64)
+}
+
+// free returns the nearest free position.
+func free(taken func(int) bool, x int) int {
+	for n := 1; ; n++ {
+		if !taken(x + n) {
+			return x + n
+		}
+		if x-n >= 0 && !taken(x-n) {
+			return x - n
+		}
+	}
+}
+
+// many is the number of runs above which they are ordered by their direction only, not by comparing pairs.
+const many = 96
+
+// order sorts the runs greedily: it repeatedly takes the run with the lowest cost of being before the remaining ones.
+func (c *channel) order(bent []int) {
+	if len(bent) > many {
+		keys := make([]keyed, len(bent))
+		for k, i := range bent {
+			keys[k] = keyed{mean(c.runs[i].lows) - mean(c.runs[i].ups), k, i}
+		}
+		sortInto(bent, keys)
+		return
+	}
+	n := len(bent)
+	score := make([]int, n)
+	cost := make([]int, n*n)
+	for i := range n {
+		for j := range n {
+			if i != j {
+				cost[i*n+j] = before(&c.runs[bent[i]], &c.runs[bent[j]])
+			}
+		}
+	}
+	for i := range n {
+		for j := range n {
+			score[i] += cost[i*n+j] - cost[j*n+i]
+		}
+	}
+	out, done := make([]int, 0, n), make([]bool, n)
+	for range n {
+		best := -1
+		for i := range n {
+			if !done[i] && (best < 0 || score[i] < score[best]) {
+				best = i
+			}
+		}
+		done[best] = true
+		out = append(out, bent[best])
+		for i := range n {
+			score[i] -= cost[i*n+best] - cost[best*n+i]
+		}
+	}
+	copy(bent, out)
+}
+
+// covered is the cost of two overlapping lines. It is higher than that of any number of crossings.
+const covered = 1000
+
+// before returns the cost of putting a before b: the crossings and overlaps.
+func before(a, b *run) int {
+	if a.lo > b.hi || b.lo > a.hi {
+		return 0
+	}
+	n := 0
+	for _, x := range b.ups {
+		if x >= a.lo && x <= a.hi {
+			n++
+		}
+	}
+	for _, x := range a.lows {
+		if x >= b.lo && x <= b.hi {
+			n++
+		}
+		if slices.Contains(b.ups, x) {
+			n += covered
+		}
+	}
+	return n
+}
+
+func mean(list []int) float64 {
+	if len(list) == 0 {
+		return 0
+	}
+	sum := 0
+	for _, x := range list {
+		sum += x
+	}
+	return float64(sum) / float64(len(list))
+}

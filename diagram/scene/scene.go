@@ -1,0 +1,258 @@
+// Package scene converts an application to the graph that is drawn.
+package scene
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
+)
+
+// Instances returns the graph of the instances, nested as they are deployed and connected by their imports. IDs are
+// paths.
+func Instances(app *model.Application) diagram.Graph { return instancesOf(app, false) }
+
+func instancesOf(app *model.Application, bare bool) diagram.Graph {
+	var g diagram.Graph
+	for path, i := range model.Walk(app.Instances) {
+		n := diagram.Node{ID: path, Parent: model.Parent(path), Name: i.Name, Kind: i.Component, Mark: true, Summary: count(i.Children)}
+		if c := app.Graph.Component(i.Component); c != nil {
+			n.Machine = app.Graph.IsMachine(c)
+		}
+		if c := app.Graph.Component(i.Component); c != nil && !bare {
+			exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
+			n.Lines = append(needs(app.Graph, c), gives(c.Name, exports)...)
+			if consumers := model.Consumers(app.Graph, i); consumers != nil {
+				n.Lines = slices.Insert(n.Lines, 0, "only for "+strings.Join(consumers, ", "))
+			}
+		}
+		g.Nodes = append(g.Nodes, n)
+	}
+	for _, l := range bind.Links(app) {
+		g.Edges = append(g.Edges, diagram.Edge{From: l.From, To: l.To, Label: l.Prefix, Optional: l.Optional})
+	}
+	return g
+}
+
+// count returns the summary of a container: the number of instances in it.
+func count(list []*model.Instance) string {
+	n := 0
+	for range model.Walk(list) {
+		n++
+	}
+	return inside(n)
+}
+
+func inside(n int) string { return fmt.Sprintf("%d inside", n) }
+
+// Types returns the graph of the components, nested as they can be deployed and connected by their imports. IDs are
+// names. A component that can be deployed on several others is drawn in one of them, and lists the others.
+func Types(types *model.Graph) diagram.Graph {
+	var g diagram.Graph
+	parents := homes(types)
+	below := map[string]int{}
+	for _, c := range types.Components() {
+		for up := parents[c.Name]; up != ""; up = parents[up] {
+			below[up]++
+		}
+	}
+	for _, c := range types.Components() {
+		n := diagram.Node{ID: c.Name, Parent: parents[c.Name], Name: c.Name, Kind: types.Installer(c), Machine: types.IsMachine(c), Summary: inside(below[c.Name])}
+		n.Lines = append(kinds(types, c, parents[c.Name]), append(needs(types, c), gives(c.Name, types.Exports(c))...)...)
+		g.Nodes = append(g.Nodes, n)
+	}
+	for _, d := range bind.Dependencies(types) {
+		g.Edges = append(g.Edges, diagram.Edge{From: d.From.Name, To: d.To.Name, Label: d.Prefix, Optional: d.Optional})
+	}
+	return g
+}
+
+// homes returns the container in which each component is drawn.
+func homes(types *model.Graph) map[string]string {
+	home := map[string]string{}
+	for _, c := range types.Components() {
+		if h := homeOf(types, c, home); h != "" {
+			home[c.Name] = h
+		}
+	}
+	return home
+}
+
+// homeOf returns the first possible container that does not extend another possible one.
+func homeOf(types *model.Graph, c *model.Component, home map[string]string) string {
+	possible := slices.DeleteFunc(types.Ancestors(c), func(a *model.Component) bool { return within(home, a.Name, c.Name) })
+	for _, a := range possible {
+		if !slices.ContainsFunc(possible, func(b *model.Component) bool { return a != b && types.Extends(a, b) }) {
+			return a.Name
+		}
+	}
+	if len(possible) > 0 {
+		return possible[0].Name // they extend each other
+	}
+	return ""
+}
+
+// within reports whether a component is another one, or is drawn inside it.
+func within(home map[string]string, name, other string) bool {
+	for ; name != ""; name = home[name] {
+		if name == other {
+			return true
+		}
+	}
+	return false
+}
+
+// kinds returns what a component extends, and where else it can be deployed.
+func kinds(types *model.Graph, c *model.Component, home string) []string {
+	var out, also []string
+	if c.Extends.Name != "" {
+		out = append(out, "extends "+c.Extends.Name)
+	}
+	for _, a := range types.Ancestors(c) {
+		if a.Name != home && a.Name != c.Name {
+			also = append(also, a.Name)
+		}
+	}
+	if len(also) > 0 {
+		out = append(out, "also in "+strings.Join(also, ", "))
+	}
+	return out
+}
+
+// needs returns the imports, one line for each prefix.
+func needs(g *model.Graph, c *model.Component) []string {
+	type need struct {
+		names     []string
+		mandatory bool
+	}
+	byPrefix := map[string]*need{}
+	var order []string
+	for _, i := range g.Imports(c) {
+		key := i.Prefix
+		if i.External {
+			key = "external " + key
+		}
+		n := byPrefix[key]
+		if n == nil {
+			n = &need{}
+			byPrefix[key] = n
+			order = append(order, key)
+		}
+		n.names = append(n.names, i.Name)
+		n.mandatory = n.mandatory || !i.Optional
+	}
+	var out []string
+	for _, key := range order {
+		verb := "needs "
+		if !byPrefix[key].mandatory {
+			verb = "can use "
+		}
+		out = append(out, verb+key+": "+strings.Join(byPrefix[key].names, ", "))
+	}
+	return out
+}
+
+// gives returns the exports, one line for each prefix. The prefix of the component itself is omitted.
+func gives(own string, exports []model.Variable) []string {
+	byPrefix := map[string][]string{}
+	var order []string
+	for _, v := range exports {
+		prefix, name := model.SplitName(v.Name)
+		if v.Value.Set && v.Value.Text != "" {
+			name += " = " + v.Value.Text
+		}
+		if byPrefix[prefix] == nil {
+			order = append(order, prefix)
+		}
+		byPrefix[prefix] = append(byPrefix[prefix], name)
+	}
+	var out []string
+	for _, prefix := range order {
+		title := "gives "
+		if prefix != "" && prefix != own {
+			title += prefix + ": "
+		}
+		out = append(out, title+strings.Join(byPrefix[prefix], ", "))
+	}
+	return out
+}
+
+// Present is an instance of a run.
+type Present struct {
+	Path, Component string
+	For             string // its property "for", which counts if the text lacks the instance
+	Tag             string // see diagram.Node
+}
+
+// Merge returns the instances of a run, parents first, followed by new instances of the text.
+func Merge(present []Present, text []*model.Instance) []*model.Instance {
+	root := &model.Instance{}
+	at := map[string]*model.Instance{"": root}
+	put := func(path, component string, overrides []model.Override) {
+		cut := strings.LastIndexByte(path, '/')
+		if cut < 0 || at[path] != nil || at[path[:cut]] == nil {
+			return
+		}
+		i := &model.Instance{Name: path[cut+1:], Component: component, Overrides: overrides}
+		at[path] = i
+		up := at[path[:cut]]
+		up.Children = append(up.Children, i)
+	}
+	written := map[string]*model.Instance{}
+	for path, i := range model.Walk(text) {
+		written[path] = cmp.Or(written[path], i)
+	}
+	for _, p := range present {
+		var overrides []model.Override
+		if i := written[p.Path]; i != nil {
+			overrides = i.Overrides
+		} else if p.For != "" {
+			overrides = []model.Override{{Name: model.ForProperty, Value: p.For}}
+		}
+		put(p.Path, p.Component, overrides)
+	}
+	for path, i := range model.Walk(text) {
+		put(path, i.Component, i.Overrides)
+	}
+	return root.Children
+}
+
+// Key contains everything that determines a graph: equal keys produce equal graphs.
+type Key struct {
+	App     *model.Application
+	Types   bool
+	Bare    bool      // instances without their imports and exports, for a picture without details
+	Present []Present // the instances of a run; nil for those of the files
+}
+
+// Equal reports whether two keys produce the same graph.
+func (k Key) Equal(o Key) bool {
+	same := k.App == o.App || k.Bare && !k.Types && k.App.Alike(o.App) // only details show values
+	return same && k.Types == o.Types && k.Bare == o.Bare && slices.Equal(k.Present, o.Present)
+}
+
+// Graph returns the graph.
+func (k Key) Graph() diagram.Graph {
+	switch {
+	case k.Types:
+		return Types(k.App.Graph)
+	case len(k.Present) == 0:
+		return instancesOf(k.App, k.Bare)
+	}
+	app := *k.App
+	app.Instances = Merge(k.Present, k.App.Instances)
+	g, tags := instancesOf(&app, k.Bare), map[string]string{}
+	for _, p := range k.Present {
+		if p.Tag != "" {
+			tags[p.Path] = p.Tag
+		}
+	}
+	for i := range g.Nodes {
+		g.Nodes[i].Tag = tags[g.Nodes[i].ID]
+	}
+	return g
+}
