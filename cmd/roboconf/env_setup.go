@@ -21,8 +21,8 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
 	"github.com/roboconf/workbench/runtime/target/kubernetes"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // setupOf returns what maintains the environments of the application in a folder.
@@ -54,8 +54,8 @@ func newHandler(name string) target.Proposer {
 		return proposer
 	case name == kubernetes.Name:
 		return kubernetes.New()
-	case name == embedded.Name:
-		return embedded.New()
+	case name == ssh.Name:
+		return ssh.New()
 	case name == swarm.Name:
 		return swarm.New(docker.HostDiscovery())
 	case name == docker.Name:

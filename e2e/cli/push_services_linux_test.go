@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // tinyPackage makes a repository with the package tiny the only source of apt. Its server overwrites its environment
@@ -251,7 +251,7 @@ func (p tinyHost) upgradeAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	clitest.Write(t, properties["embedded.agent"], string(text)+"newer")
-	h := embedded.New()
+	h := ssh.New()
 	defer h.Close()
 	machines, err := h.List(t.Context(), properties, "")
 	if err != nil || len(machines) != 1 {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // Recipes run programs as other accounts, such as databases. These can read the files of recipes and write temporary ones.
@@ -27,7 +27,7 @@ exec sleep 1000
 	if err := os.WriteFile(agent, []byte(text), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	f, h := newFarm(t, 1), embedded.New()
+	f, h := newFarm(t, 1), ssh.New()
 	defer h.Close()
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(agent), UserData: "x"}
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})

@@ -9,14 +9,14 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
 // The agent announces the address that the target gives it. It is restarted when that changes.
 func TestAddressOfAHost(t *testing.T) {
 	t.Parallel()
-	f, h := newFarm(t, 1), embedded.New()
+	f, h := newFarm(t, 1), ssh.New()
 	defer h.Close()
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	for _, step := range []struct {

@@ -11,14 +11,14 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/roboconf/workbench/e2e/hosttest"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // A manager on another host gets access to the hosts, and knows them; then that is taken back.
 func TestAdmit(t *testing.T) {
 	t.Parallel()
 	f := newFarm(t, 2)
-	h := embedded.New()
+	h := sshtarget.New()
 	defer h.Close()
 	signer := hosttest.WriteKey(t, f.path("manager_key"))
 	key := string(ssh.MarshalAuthorizedKey(signer.PublicKey()))
@@ -52,7 +52,7 @@ func TestAdmit(t *testing.T) {
 	p["scp.keyfile"], p["scp.known.hosts.file"] = f.path("manager_key"), f.path("known_hosts")
 	delete(p, "hostkey.127.0.1.1")
 	delete(p, "hostkey.127.0.1.2")
-	other := embedded.New()
+	other := sshtarget.New()
 	defer other.Close()
 	if err := other.Probe(t.Context(), p); err != nil {
 		t.Errorf("as the manager: %v", err)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // BenchmarkHosts measures how long it takes until agents run on n hosts, compared with the programs ssh and scp that
@@ -32,7 +32,7 @@ func BenchmarkHosts(b *testing.B) {
 			var ours, bare time.Duration
 			for b.Loop() {
 				bare += eachHost(b, n, func(i int) error { return farms[i/most].bare(b.Context(), i%most+1, key, agent) })
-				h := embedded.New()
+				h := ssh.New()
 				specs := make([]target.Spec, n)
 				ours += eachHost(b, n, func(i int) error {
 					specs[i] = target.Spec{Key: target.Key{Domain: "bench", App: "many", Scope: fmt.Sprintf("/vm%d", i), Gen: 1}, Properties: properties, UserData: "x"}

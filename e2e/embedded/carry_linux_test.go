@@ -14,7 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -23,7 +23,7 @@ import (
 func TestTheNewestConnectionCarries(t *testing.T) {
 	f := newFarm(t, 1)
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
-	first := embedded.New()
+	first := ssh.New()
 	defer first.Close()
 	m, err := target.Converge(t.Context(), first, spec, target.Up, target.Options{})
 	if err != nil {
@@ -36,7 +36,7 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"old", "new"} {
-		h := embedded.New()
+		h := ssh.New()
 		defer h.Close()
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
@@ -49,12 +49,12 @@ func TestTheNewestConnectionCarries(t *testing.T) {
 		}()
 		defer func() {
 			cancel()
-			if err := <-ended; errors.Is(err, embedded.ErrNoMachine) {
+			if err := <-ended; errors.Is(err, ssh.ErrNoMachine) {
 				t.Error(err)
 			}
 		}()
 		wait.True(t, "the moment when an agent reaches the broker of the "+name+" connection", func() bool {
-			c, err := net.Dial("tcp", "127.0.0.1:"+embedded.BrokerPort)
+			c, err := net.Dial("tcp", "127.0.0.1:"+ssh.BrokerPort)
 			if err != nil {
 				return false
 			}
@@ -75,7 +75,7 @@ func TestStartUpFilesThatPrint(t *testing.T) {
 	f.intercept(t, "status", `printf 'welcome\n\nagent=running\nno end'; exec sh -c "$SSH_ORIGINAL_COMMAND"`)
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	for _, goal := range []target.Goal{target.Up, target.Gone} {
-		h := embedded.New()
+		h := ssh.New()
 		defer h.Close()
 		if m, err := target.Converge(t.Context(), h, spec, goal, target.Options{}); err != nil || goal == target.Up && m.Address != "127.0.1.1" {
 			t.Errorf("the machine is %+v, %v", m, err)

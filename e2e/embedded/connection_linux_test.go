@@ -11,7 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
 
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // The key may be in the SSH agent only.
@@ -48,7 +48,7 @@ func TestKeyOfTheAgent(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	p := f.properties("")
 	delete(p, "scp.keyfile")
-	h := embedded.New()
+	h := sshtarget.New()
 	defer h.Close()
 	if err := h.Probe(t.Context(), p); err != nil {
 		t.Error(err)

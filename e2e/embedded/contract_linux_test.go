@@ -23,7 +23,7 @@ import (
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -157,9 +157,9 @@ func TestContract(t *testing.T) {
 		if !strings.Contains(t.Name(), "TG-14") { // the others have two machines at most
 			f.size = 2
 		}
-		first := embedded.New()
+		first := sshtarget.New()
 		t.Cleanup(first.Close)
-		open := func(*testing.T) *embedded.Handler { return first.WithStep(func(string) {}) } // connections are no state, but cost time
+		open := func(*testing.T) *sshtarget.Handler { return first.WithStep(func(string) {}) } // connections are no state, but cost time
 		changed := func(key, value string) func(*testing.T) (map[string]string, func()) {
 			return func(*testing.T) (map[string]string, func()) {
 				p := f.properties(agent)
@@ -231,7 +231,7 @@ func TestContract(t *testing.T) {
 func TestAHostThatLeftThePool(t *testing.T) {
 	t.Parallel()
 	f := newFarm(t, 2)
-	h := embedded.New()
+	h := sshtarget.New()
 	defer h.Close()
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
@@ -255,7 +255,7 @@ func TestAHostThatLeftThePool(t *testing.T) {
 func TestUserDataThatAreCutShort(t *testing.T) {
 	t.Parallel()
 	f := newFarm(t, 1)
-	h := embedded.New()
+	h := sshtarget.New()
 	defer h.Close()
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: f.properties(targettest.AgentScript(t)), UserData: "a = 1\nb = 2\n"}
 	for _, part := range []string{"", "a = 1\n"} {
@@ -278,7 +278,7 @@ func TestUserDataThatAreCutShort(t *testing.T) {
 var errDied = errors.New("the process died")
 
 // dies ends an operation before its n-th command on a host, as a killed process would: nothing is undone.
-func dies(t *testing.T, h *embedded.Handler, n int, op targettest.Op, s target.Spec) (died bool) {
+func dies(t *testing.T, h *sshtarget.Handler, n int, op targettest.Op, s target.Spec) (died bool) {
 	t.Helper()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)

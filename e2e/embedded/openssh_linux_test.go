@@ -16,7 +16,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -209,7 +209,7 @@ func TestLogins(t *testing.T) {
 			if tt.noSSH {
 				t.Setenv("PATH", t.TempDir())
 			}
-			h := embedded.New()
+			h := ssh.New()
 			defer h.Close()
 			said, err := h.Run(t.Context(), p, "echo hello")
 			class := tt.class
@@ -234,7 +234,7 @@ func TestAgentOfTheLastCommand(t *testing.T) {
 	t.Setenv("SSH_AUTH_SOCK", first)
 	logout()
 	offered := ""
-	h := embedded.NewWith(embedded.Options{SSHAgent: func() string { return offered }})
+	h := ssh.NewWith(ssh.Options{SSHAgent: func() string { return offered }})
 	defer h.Close()
 	p := map[string]string{"embedded.ip": "web"}
 	if _, err := h.Run(t.Context(), p, "true"); !strings.Contains(fmt.Sprint(err), "the SSH agent has ended") {
@@ -255,7 +255,7 @@ func TestOneSessionThroughSSH(t *testing.T) {
 	}
 	f := newFarm(t, 1, settings...)
 	f.user(t, direct+ownKey+"StrictHostKeyChecking accept-new", "")
-	h := embedded.New()
+	h := ssh.New()
 	defer h.Close()
 	p := map[string]string{"embedded.ip": "web", "embedded.agent": targettest.AgentScript(t)}
 	if err := h.Probe(t.Context(), p); err != nil {
@@ -276,7 +276,7 @@ func TestOneSessionThroughSSH(t *testing.T) {
 			})
 		}()
 		wait.True(t, "the moment when an agent reaches the broker", func() bool {
-			c, err := net.Dial("tcp", "127.0.0.1:"+embedded.BrokerPort)
+			c, err := net.Dial("tcp", "127.0.0.1:"+ssh.BrokerPort)
 			if err != nil {
 				return false
 			}
@@ -299,7 +299,7 @@ func TestOneSessionThroughSSH(t *testing.T) {
 func TestUnfitHosts(t *testing.T) {
 	f := newFarm(t, 2, "AllowTcpForwarding no")
 	f.user(t, "Host web again\nHostName 127.0.1.1\nPort PORT\nUser root\n"+ownKey+"StrictHostKeyChecking accept-new", "")
-	h := embedded.New()
+	h := ssh.New()
 	defer h.Close()
 	for _, tt := range []struct {
 		properties map[string]string

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -40,7 +40,7 @@ func TestSilentHost(t *testing.T) {
 	t.Parallel()
 	first, second := newFarm(t, 1), newFarm(t, 1)
 	properties := joined(t, targettest.AgentScript(t), first, second)
-	h := embedded.New()
+	h := ssh.New()
 	defer h.Close()
 	one := target.Spec{Key: keyOf(t, "/one"), Properties: properties, UserData: "x"}
 	two := one
@@ -93,7 +93,7 @@ func TestSilentHost(t *testing.T) {
 // The lease of a machine that was created elsewhere meanwhile ends, unless its agent was started.
 func TestLeaseWithoutAgentExpires(t *testing.T) {
 	t.Parallel()
-	f, h := newFarm(t, 1), embedded.New()
+	f, h := newFarm(t, 1), ssh.New()
 	defer h.Close()
 	one := target.Spec{Key: keyOf(t, "/one"), Properties: f.properties(targettest.AgentScript(t)), UserData: "x"}
 	two := one

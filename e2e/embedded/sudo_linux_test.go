@@ -9,7 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -24,7 +24,7 @@ func TestRightsOfTheAccountChange(t *testing.T) {
 	p := hosts.Target(1)
 	p["scp.user"], p["embedded.agent"] = "admin", targettest.AgentScript(t)
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: p, UserData: "x"}
-	h := embedded.New()
+	h := ssh.New()
 	defer h.Close()
 	run("useradd -m -d /run/guest guest && cp -r .ssh /run/guest && chown -R guest /run/guest") // a tmpfs with noexec
 	guest := hosts.Target(1)
@@ -54,7 +54,7 @@ func TestRightsOfTheAccountChange(t *testing.T) {
 	h.Close()
 	converge(target.Up, "/home/admin/.roboconf/lease")
 	converge(target.Gone, "")
-	p[embedded.PasswordKey] = password // sudo does not read it
+	p[ssh.PasswordKey] = password // sudo does not read it
 	converge(target.Up, "/root/.roboconf/lease")
 	if missesSudo(true) {
 		t.Error("a machine of root misses sudo")
@@ -63,7 +63,7 @@ func TestRightsOfTheAccountChange(t *testing.T) {
 	run("echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin")
 	for given, want := range map[string]string{"": "it has a machine of root", "wrong": "sudo refuses"} {
 		h.Close()
-		p[embedded.PasswordKey] = given
+		p[ssh.PasswordKey] = given
 		for range 2 {
 			m, err := h.Observe(t.Context(), spec)
 			explained := target.ClassOf(err) == target.Credentials && strings.Contains(fmt.Sprint(err), want)
@@ -75,7 +75,7 @@ func TestRightsOfTheAccountChange(t *testing.T) {
 	if tries := run("journalctl | grep -c 'incorrect password attempt'"); tries != "1" {
 		t.Errorf("a wrong password was tried %s times", tries)
 	}
-	p[embedded.PasswordKey] = password
+	p[ssh.PasswordKey] = password
 	converge(target.Gone, "")
 	converge(target.Up, "/root/.roboconf/lease")
 	if got := run("cat /root/.roboconf/machine/user-data"); got != spec.UserData {

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/e2e/hosttest"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/targettest"
 )
 
@@ -25,7 +25,7 @@ func TestAgentIsAService(t *testing.T) {
 	properties["scp.user"] = "admin"
 	properties["embedded.agent"] = targettest.AgentScript(t)
 	spec := target.Spec{Key: keyOf(t, "/vm"), Properties: properties, UserData: "x"}
-	h := embedded.New()
+	h := ssh.New()
 	defer h.Close()
 	m, err := target.Converge(t.Context(), h, spec, target.Up, target.Options{})
 	if err != nil {

@@ -42,7 +42,7 @@ func TestOnlyPlatformsKnowTheKindsOfMachines(t *testing.T) {
 
 func TestDeploymentImportsNoPlatform(t *testing.T) {
 	const adapters = `
-		docker/... runtime/target/local runtime/target/embedded runtime/target/cloud runtime/target/ec2
+		docker/... runtime/target/local runtime/target/ssh runtime/target/cloud runtime/target/ec2
 		runtime/target/azure runtime/target/openstack runtime/target/vsphere runtime/platform/process
 		runtime/platform/container runtime/platform/ssh runtime/platform/cloud runtime/platform/join`
 	reached := closure(ours(t))

@@ -372,7 +372,7 @@ var mayReach = []importRule{
 		docker/... internal/proxy internal/notify/mail internal/notify/webhook
 		runtime/managerd/preferences runtime/platform/... runtime/target/cloud
 		runtime/plugin/mounts
-		runtime/target/embedded runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
+		runtime/target/ssh runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
 	{"runtime/platform/cluster", "cmd passes the engines in; images have the names of a lab", platformTypes + engine + `
 		docker docker/aptconfig docker/dockerfile docker/hostimage internal/proxy runtime/platform/join runtime/target/cloud
 		runtime/target/cluster runtime/target/userdata`},
@@ -386,7 +386,7 @@ var mayReach = []importRule{
 		runtime/target/local github.com/creack/pty`},
 	{"runtime/platform/reach", "it compares the networks of targets", "runtime/target"},
 	{"runtime/platform/ssh", "it adapts the handler of hosts", platformTypes + `
-		internal/proxy runtime/target/embedded golang.org/x/crypto golang.org/x/sys`},
+		internal/proxy runtime/target/ssh golang.org/x/crypto golang.org/x/sys`},
 	{
 		"runtime/plugin/...", "a plugin runs recipes on a machine; it knows only the agent's view of an instance",
 		values + "runtime/fsm runtime/agent runtime/plugin runtime/plugin/...",
@@ -414,7 +414,7 @@ var mayReach = []importRule{
 	{"runtime/target/cloud", "it has what the handlers of clouds share", clouds},
 	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds + "runtime/agentd/pid1"},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
-	{"runtime/target/embedded", "it reaches hosts over SSH, and describes its keys for the editor too", `
+	{"runtime/target/ssh", "it reaches hosts over SSH, and describes its keys for the editor too", `
 		runtime/target internal/proxy internal/config/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
 		golang.org/x/sys`},
 	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `

@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // Kind is the kind of the machines of clouds, and of hosts and containers in an environment with several kinds of places.
@@ -34,7 +34,7 @@ type Handlers map[string]func() target.Handler
 func Platform(clouds Handlers) platform.Platform {
 	return platform.Platform{
 		Kind: Kind, Handlers: slices.Sorted(maps.Keys(clouds)), Noun: "clouds",
-		Includes: []string{embedded.Name, docker.Name}, Remote: true, Regional: true, Recipes: platform.Run, Format: 3,
+		Includes: []string{sshtarget.Name, docker.Name}, Remote: true, Regional: true, Recipes: platform.Run, Format: 3,
 		BootTimeout: 10 * time.Minute, CreateTimeout: target.DefaultLimits().Unknown,
 		Open: func(d platform.Deployment) platform.Provider { return open(d, clouds) }, Connect: connect,
 	}
@@ -65,7 +65,7 @@ var _ interface {
 
 func open(d platform.Deployment, clouds Handlers) *provider {
 	c := &provider{Deployment: d, clouds: clouds, hosts: ssh.Open(d)}
-	all := target.Mux{embedded.Name: c.hosts.Handler()}
+	all := target.Mux{sshtarget.Name: c.hosts.Handler()}
 	c.machines = &machines{
 		Mux: all, hosts: c.hosts.Handler().(hostHandler), keys: &keyStore{dir: filepath.Join(d.Dir, "ssh")}, end: d.EndOf,
 		seen: map[target.Key]sighting{},
@@ -88,7 +88,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 // other returns the provider of a target that is no cloud; nil for a cloud.
 func (c *provider) other(properties map[string]string) platform.Provider {
 	switch name := platform.HandlerOf(properties); {
-	case name == embedded.Name:
+	case name == sshtarget.Name:
 		return c.hosts
 	case name == docker.Name && c.containers != nil:
 		return c.containers

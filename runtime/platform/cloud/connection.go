@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // connection links each agent to the broker as its target says: through SSH, or by the port of the manager.
@@ -46,7 +46,7 @@ func connect(ctx context.Context, p platform.Provider, m platform.Manager) (_ pl
 
 // joins reports whether the machines of a target connect to their manager. Hosts do if the manager has an address.
 func (c *provider) joins(properties map[string]string) bool {
-	if platform.HandlerOf(properties) == embedded.Name {
+	if platform.HandlerOf(properties) == sshtarget.Name {
 		return c.Target[target.ManagerAddress] != ""
 	}
 	return !target.OverSSH(properties)
@@ -102,7 +102,7 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 		return c.hosts.Tunnel(ctx, s, dial)
 	}
 	if key, err := c.machines.keys.host(s.Key, s.ID); err == nil && key == "" { // the cloud need not be asked
-		return embedded.ErrNoMachine
+		return sshtarget.ErrNoMachine
 	}
 	host, err := c.hostOf(ctx, s)
 	if err == nil {
@@ -112,7 +112,7 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 		return err
 	}
 	for { // the lease follows the first connection at once
-		if err := c.hosts.Tunnel(ctx, host, dial); !errors.Is(err, embedded.ErrNoMachine) {
+		if err := c.hosts.Tunnel(ctx, host, dial); !errors.Is(err, sshtarget.ErrNoMachine) {
 			return err
 		}
 		if err := target.Pause(ctx, target.DefaultLimits().First); err != nil {

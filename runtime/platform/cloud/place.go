@@ -7,13 +7,13 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	"github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // Place implements platform.Placer for the machines that are hosts.
 func (c *provider) Place(ctx context.Context, q platform.Placement) platform.Places {
 	q.Machines = slices.DeleteFunc(slices.Clone(q.Machines), func(m manager.Machine) bool {
-		return platform.HandlerOf(target.For(c.Target, m.Path, m.Component)) != embedded.Name
+		return platform.HandlerOf(target.For(c.Target, m.Path, m.Component)) != ssh.Name
 	})
 	if len(q.Machines) == 0 {
 		return platform.Places{}

@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // access implements platform.Access with the files authorized_keys of the hosts.
 type access struct{}
 
 func (access) Admit(ctx context.Context, properties map[string]string, key string) (string, error) {
-	hosts := embedded.New()
+	hosts := sshtarget.New()
 	defer hosts.Close()
 	return hosts.Admit(ctx, properties, key)
 }
@@ -24,9 +24,9 @@ func (access) Admit(ctx context.Context, properties map[string]string, key strin
 // Dismiss reaches the hosts that left the environment like those of the first target.
 func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted []string, key string) (err error) {
 	for _, properties := range targets {
-		admitted = slices.DeleteFunc(admitted, func(host string) bool { return embedded.Has(properties, host) })
+		admitted = slices.DeleteFunc(admitted, func(host string) bool { return sshtarget.Has(properties, host) })
 	}
-	hosts := embedded.New()
+	hosts := sshtarget.New()
 	defer hosts.Close()
 	for n, properties := range targets {
 		if n == 0 {
@@ -38,13 +38,13 @@ func (access) Dismiss(ctx context.Context, targets []map[string]string, admitted
 }
 
 func (access) Relocate(properties map[string]string, keys string, bring func(string, []byte) (string, error)) error {
-	maps.Copy(properties, embedded.Routes(context.Background(), properties))
+	maps.Copy(properties, sshtarget.Routes(context.Background(), properties))
 	properties["scp.keyfile"], properties["scp.known.hosts.file"] = path.Join(keys, "key"), path.Join(keys, "known_hosts")
 	for key, file := range properties {
 		if !namesAgent(key) || file == "" {
 			continue
 		}
-		content, err := embedded.ReadAgent(file)
+		content, err := sshtarget.ReadAgent(file)
 		if err == nil {
 			properties[key], err = bring(key, content)
 		}

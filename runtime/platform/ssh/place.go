@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/runtime/platform"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // Place implements platform.Placer.
 func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Places {
 	places := platform.Places{Hosts: map[string]string{}}
-	wanted := embedded.Placement{
+	wanted := sshtarget.Placement{
 		Domain: p.deployment.Domain, App: q.App, Leaving: q.Leaving, Machines: map[string]map[string]string{},
 	}
 	resolved := map[string]string{} // by the text with references, because each may run a command
@@ -25,7 +25,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 			continue
 		}
 		places.Hosts[m.Path] = m.MachineID
-		if named := embedded.NamedHost(properties, m.Path); named != "" && named != m.MachineID {
+		if named := sshtarget.NamedHost(properties, m.Path); named != "" && named != m.MachineID {
 			places.Notes = append(places.Notes, fmt.Sprintf(
 				"warning: %s stays on %s; it moves to %s when it is undeployed and pushed again",
 				m.Path, m.MachineID, named))
@@ -58,7 +58,7 @@ func resolve(properties, known map[string]string) bool {
 	for key, text := range properties {
 		if _, has := known[text]; !has {
 			one, err := platform.ResolveSecrets(map[string]string{key: text})
-			if err != nil && key != embedded.PasswordKey {
+			if err != nil && key != sshtarget.PasswordKey {
 				return false
 			}
 			known[text] = one[key]

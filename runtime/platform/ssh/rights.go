@@ -8,7 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/platform"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // warnWithoutSudo returns a warning if machines were created without sudo, which new ones would have. resolved is as
@@ -18,8 +18,8 @@ func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, re
 	var work sync.WaitGroup
 	for i, m := range q.Machines {
 		properties := p.Properties(m, nil)
-		hasPassword := properties[embedded.PasswordKey] != ""
-		delete(properties, embedded.PasswordKey)
+		hasPassword := properties[sshtarget.PasswordKey] != ""
+		delete(properties, sshtarget.PasswordKey)
 		if m.MachineID != "" && resolve(properties, resolved) {
 			work.Go(func() { misses[i] = p.machines.MissesSudo(ctx, properties, m.MachineID, hasPassword) })
 		}

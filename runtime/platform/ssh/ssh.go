@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // Kind is the kind of machines that are hosts of an environment.
@@ -28,7 +28,7 @@ const labelsKey, hostKey = "embedded.labels", "embedded.host"
 func Platform() platform.Platform {
 	return platform.Platform{
 		Access: access{},
-		Kind:   Kind, Handlers: []string{embedded.Name}, Noun: "hosts",
+		Kind:   Kind, Handlers: []string{sshtarget.Name}, Noun: "hosts",
 		Remote: true, HostsStay: true, EmbeddedBroker: true, Recipes: platform.Run,
 		Open: func(d platform.Deployment) platform.Provider { return Open(d) }, Connect: Connect,
 	}
@@ -37,7 +37,7 @@ func Platform() platform.Platform {
 // Provider puts agents on hosts.
 type Provider struct {
 	deployment platform.Deployment
-	machines   *embedded.Handler
+	machines   *sshtarget.Handler
 }
 
 var _ interface {
@@ -51,8 +51,8 @@ var _ interface {
 
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider {
-	o := embedded.Options{SSHAgent: d.SSHAgent, Planned: d.PlannedHosts, Term: d.Term, Domain: d.Domain}
-	return &Provider{d, embedded.NewWith(o)}
+	o := sshtarget.Options{SSHAgent: d.SSHAgent, Planned: d.PlannedHosts, Term: d.Term, Domain: d.Domain}
+	return &Provider{d, sshtarget.NewWith(o)}
 }
 
 // Prepare implements platform.Provider.
@@ -81,7 +81,7 @@ func (p *Provider) Targets() (list []map[string]string) {
 func (p *Provider) Properties(m manager.Machine, agent []string) map[string]string {
 	own := target.For(p.deployment.Target, m.Path, m.Component)
 	for _, other := range target.Each(p.deployment.Target) { // it may have changed since the machine was created
-		if m.MachineID != "" && !embedded.Has(own, m.MachineID) && embedded.Has(other, m.MachineID) {
+		if m.MachineID != "" && !sshtarget.Has(own, m.MachineID) && sshtarget.Has(other, m.MachineID) {
 			own = other
 		}
 	}
@@ -96,7 +96,7 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 
 // Complete adds to a target what does not depend on the user.
 func (p *Provider) Complete(own map[string]string, agent []string) map[string]string {
-	own["handler"], own["embedded.recipes"] = embedded.Name, ""
+	own["handler"], own["embedded.recipes"] = sshtarget.Name, ""
 	if p.deployment.Recipes == platform.Simulated {
 		own["embedded.recipes"] = "pretend"
 	}
@@ -116,7 +116,7 @@ func (p *Provider) Complete(own map[string]string, agent []string) map[string]st
 
 // Shell implements platform.Provider.
 func (p *Provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
-	return p.machines.Shell(ctx, m.Spec(), embedded.Terminal(t), command...)
+	return p.machines.Shell(ctx, m.Spec(), sshtarget.Terminal(t), command...)
 }
 
 // UpgradeAgent implements platform.AgentUpgrader.
@@ -143,7 +143,7 @@ func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 
 // Check implements platform.Provider.
 func (p *Provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
-	place := cmp.Or(c.Properties["embedded.ip"], embedded.Name)
+	place := cmp.Or(c.Properties["embedded.ip"], sshtarget.Name)
 	return place, []api.Requirement{c.Probe(place, func(properties map[string]string) error {
 		if !c.Named {
 			return p.machines.Probe(ctx, properties)
@@ -162,17 +162,17 @@ func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 	if !resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
 		return nil, nil
 	}
-	asksPassword := q.Properties[embedded.PasswordKey] != "" && properties[embedded.PasswordKey] == ""
+	asksPassword := q.Properties[sshtarget.PasswordKey] != "" && properties[sshtarget.PasswordKey] == ""
 	problems, err := p.machines.Inspect(ctx, properties)
 	if err != nil {
 		blockers = append(blockers, err.Error())
 	}
 	for _, problem := range problems {
 		switch {
-		case asksPassword && (errors.Is(problem, embedded.ErrNoSudo) || errors.Is(problem, embedded.ErrHidden)):
-		case problem.Severity == embedded.Denied && q.Unadmitted:
+		case asksPassword && (errors.Is(problem, sshtarget.ErrNoSudo) || errors.Is(problem, sshtarget.ErrHidden)):
+		case problem.Severity == sshtarget.Denied && q.Unadmitted:
 			notes = append(notes, problem.Host+" is not checked: the manager gets access to it with the push")
-		case problem.Severity == embedded.Denied, problem.Severity == embedded.Unfit:
+		case problem.Severity == sshtarget.Denied, problem.Severity == sshtarget.Unfit:
 			blockers = append(blockers, problem.Error())
 		default:
 			notes = append(notes, "warning: "+problem.Error())

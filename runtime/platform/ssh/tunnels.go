@@ -10,13 +10,13 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/embedded"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
 
 // Tunneler is a platform.Provider that has SSH connections to its machines.
 type Tunneler interface {
-	// Tunnel connects each client of embedded.BrokerPort on a machine to the result of dial, until ctx ends or the
-	// connection is lost. It returns embedded.ErrNoMachine while the machine is being created.
+	// Tunnel connects each client of sshtarget.BrokerPort on a machine to the result of dial, until ctx ends or the
+	// connection is lost. It returns sshtarget.ErrNoMachine while the machine is being created.
 	Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error
 }
 
@@ -105,7 +105,7 @@ func (c *tunnels) keep(ctx context.Context, key target.Key) {
 		if ctx.Err() != nil {
 			return
 		}
-		creating := errors.Is(err, embedded.ErrNoMachine)
+		creating := errors.Is(err, sshtarget.ErrNoMachine)
 		if creating || time.Since(begun) > longestPause {
 			pause = compareEvery
 		}

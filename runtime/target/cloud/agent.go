@@ -4,7 +4,7 @@ package cloud
 const AgentUnitPath = "/etc/systemd/system/roboconf-agent.service"
 
 // AgentUnit returns the unit of systemd that runs the command line of an agent. It is the unit of hosts, whose script
-// explains each line (runtime/target/embedded/machine.sh).
+// explains each line (runtime/target/ssh/machine.sh).
 func AgentUnit(command string) string {
 	return `[Unit]
 Description=Agent of Roboconf

@@ -1,0 +1,83 @@
+package ssh
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/knownhosts"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// allowed is what a manager may do with its key on a host besides running commands: carry the broker, open shells (sshd(8),
+// AUTHORIZED_KEYS FILE FORMAT).
+const allowed = "restrict,port-forwarding,pty "
+
+// Losing a key would lock its owner out. So one is only ever appended, and a list is only replaced by a complete one.
+const (
+	admit = `umask 077
+mkdir -p ~/.ssh && cd ~/.ssh && exec 9<. && flock 9 || exit 1
+grep -qsxF "$1" authorized_keys && exit 0
+[ ! -s authorized_keys ] || [ -z "$(tail -c 1 authorized_keys)" ] || echo >>authorized_keys || exit 1
+printf '%s\n' "$1" >>authorized_keys`
+	dismiss = `umask 077
+cd ~/.ssh 2>/dev/null && exec 9<. && flock 9 && grep -qsxF "$1" authorized_keys || exit 0
+file=$(readlink -f authorized_keys) && new=$(mktemp "$file.XXXXXX") || exit 1
+grep -vxF "$1" "$file" >"$new"
+[ $? -le 1 ] && mv "$new" "$file" && exit 0
+rm -f "$new"
+exit 1`
+)
+
+// Admit lets the owner of an SSH key use all hosts of a target, by the access that this account has. It returns the keys of
+// the hosts as lines of a known_hosts file.
+func (h *Handler) Admit(ctx context.Context, properties map[string]string, key string) (known string, err error) {
+	return h.onEach(ctx, properties, "admit the manager", admit, allowed+strings.TrimSpace(key))
+}
+
+// Dismiss takes back what Admit allowed.
+func (h *Handler) Dismiss(ctx context.Context, properties map[string]string, key string) error {
+	_, err := h.onEach(ctx, properties, "dismiss the manager", dismiss, allowed+strings.TrimSpace(key))
+	return err
+}
+
+// onEach runs a script with the rights of the account on every host.
+func (h *Handler) onEach(ctx context.Context, properties map[string]string, op, script, argument string) (known string, err error) {
+	s, r := h.read(properties)
+	if err := r.Err(op, ""); err != nil {
+		return "", err
+	}
+	type result struct {
+		line string
+		err  error
+	}
+	for i, got := range each(s.hosts, func(to host) result {
+		c, err := h.connect(ctx, s, to)
+		if err != nil {
+			return result{err: err}
+		}
+		_, err = c.run(ctx, shellword.Remote("sh", "-c", script, "sh", argument), nil)
+		if err != nil || script == dismiss {
+			return result{err: err}
+		}
+		key, err := c.hostKey(ctx)
+		if err != nil {
+			return result{err: err}
+		}
+		if certificate, is := key.(*ssh.Certificate); is {
+			key = certificate.Key
+		}
+		return result{line: knownhosts.Line([]string{knownhosts.Normalize(to.Address())}, key)}
+	}) {
+		if got.err != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", s.hosts[i].ID(), got.err))
+			continue
+		}
+		known += got.line + "\n"
+	}
+	return known, failure(op, target.Spec{}, err)
+}

@@ -1,0 +1,86 @@
+package ssh
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+var _ target.ServiceKiller = (*Handler)(nil)
+
+// UpgradeAgent replaces the agent of a machine by the program that the target names, unless it is that already. The
+// former agent finishes its recipe first. Services and what recipes started keep running.
+func (h *Handler) UpgradeAgent(ctx context.Context, spec target.Spec) error {
+	return h.onHost(ctx, "upgrade the agent", spec, func(s settings, on host) error {
+		return h.replaceAgent(ctx, s, on, spec.Key)
+	})
+}
+
+// replaceAgent restarts an agent whose program or address is not that of the target.
+func (h *Handler) replaceAgent(ctx context.Context, s settings, on host, key target.Key) error {
+	st, err := h.ask(ctx, s, on, nil, "agents")
+	if err != nil {
+		return err
+	}
+	return h.launch(ctx, s, on, st, key, "upgrade")
+}
+
+// KillService implements target.ServiceKiller.
+func (h *Handler) KillService(ctx context.Context, spec target.Spec, path string) error {
+	var st state
+	err := h.onHost(ctx, "kill a service", spec, func(s settings, on host) (err error) {
+		st, err = h.ask(ctx, s, on, nil, "run", append([]string{spec.Key.Token()}, target.KillServiceCommand("data", path)...)...)
+		return err
+	})
+	if err == nil && st.failed {
+		return target.ErrNoService
+	}
+	return err
+}
+
+// Claim makes a machine refuse managers with a lower term than that of the handler. It returns the highest term that the
+// machine has seen.
+func (h *Handler) Claim(ctx context.Context, spec target.Spec) (target.Term, error) {
+	var st state
+	err := h.onHost(ctx, "claim the machine", spec, func(s settings, on host) (err error) {
+		st, err = h.ask(ctx, s, on, nil, "claim", spec.Key.Token())
+		return err
+	})
+	return st.term, err
+}
+
+// onHost calls do with the host of a machine that must exist.
+func (h *Handler) onHost(ctx context.Context, op string, spec target.Spec, do func(settings, host) error) error {
+	s, r := h.read(spec.Properties)
+	if err := r.Err(op, spec.Key.Scope); err != nil {
+		return err
+	}
+	on, st, err := h.locate(ctx, s, spec)
+	switch {
+	case err != nil:
+	case !st.leased || st.Key != spec.Key:
+		err = ErrNoMachine
+	default:
+		err = do(s, on)
+	}
+	return failure(op, spec, err)
+}
+
+// launch copies the agent to a host that lacks it, then runs the command start or upgrade of the script.
+func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key target.Key, command string) error {
+	agent, err := s.program(st.processor)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(st.has, agent.digest) {
+		if _, err = h.ask(ctx, s, on, agent.reader(), "store", agent.digest); err != nil {
+			return err
+		}
+	}
+	pretend, args := strconv.FormatBool(s.pretend), shellword.Join(s.args...)
+	_, err = h.ask(ctx, s, on, nil, command, key.Token(), agent.digest, pretend, args, s.announced(on))
+	return err
+}

@@ -1,0 +1,94 @@
+package ssh
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// ErrNoMachine reports that no host has the machine.
+var ErrNoMachine = errors.New("no host has this machine")
+
+// Tunnel connects the agent of a machine to a broker that only this process reaches: the agent connects to BrokerPort on
+// its own host, and every connection is passed on with dial. It returns when the connection to the host is lost, or when
+// ctx ends.
+func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(context.Context) (net.Conn, error)) error {
+	const op = "connect the machine to the broker"
+	s, r := h.read(spec.Properties)
+	if err := r.Err(op, spec.Key.Scope); err != nil {
+		return err
+	}
+	on, st, err := h.locate(ctx, s, spec)
+	switch {
+	case err != nil:
+		return failure(op, spec, err)
+	case st.Domain == spec.Key.Domain && st.term > h.Term: // the host may have a later machine by now
+		return target.ErrSuperseded
+	case !st.leased || st.Key != spec.Key:
+		return ErrNoMachine
+	}
+	if st.agent == "running" && st.given != s.announced(on) { // a manager does not look at a machine that it hears
+		if err := h.replaceAgent(ctx, s, on, spec.Key); err != nil {
+			return failure(op, spec, err)
+		}
+	}
+	if _, err = h.ask(ctx, s, on, nil, "carry", spec.Key.Token()); err != nil {
+		return failure(op, spec, err)
+	}
+	c, err := h.connect(ctx, s, on)
+	if err != nil {
+		return failure(op, spec, err)
+	}
+	l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", BrokerPort))
+	if err != nil {
+		return failure(op, spec, fmt.Errorf("forward the port %s of %s: %w; its SSH server must allow that (AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
+	}
+	ended := make(chan struct{})
+	defer close(ended)
+	go func() {
+		select {
+		case <-ctx.Done():
+		case <-c.lost:
+		case <-ended:
+		}
+		_ = l.Close()
+	}()
+	var work sync.WaitGroup
+	defer work.Wait()
+	defer l.Close()
+	for {
+		agent, err := l.Accept()
+		if err != nil {
+			return failure(op, spec, errors.Join(errLost, ctx.Err()))
+		}
+		work.Go(func() {
+			defer agent.Close()
+			broker, err := dial(ctx)
+			if err != nil {
+				return // the agent tries again
+			}
+			defer broker.Close()
+			proxy.Join(ctx, agent, broker)
+		})
+	}
+}
+
+// forbidsForwarding reports whether the server refuses to forward ports. A port that is in use is refused in the same
+// way, so a free one is tried too.
+func (c *connection) forbidsForwarding(ctx context.Context) bool {
+	for _, port := range []string{BrokerPort, "0"} {
+		l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", port))
+		if err == nil {
+			_ = l.Close() // the connection may be lost
+		}
+		if err == nil || (found{err: err}).silent() {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,111 @@
+package ssh
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/roboconf/workbench/internal/shellword"
+)
+
+// staysAccount succeeds if sudo is not used: for root, and for an account that took the host without it.
+const staysAccount = `{ [ -O / ] || [ -f "$HOME/.roboconf/lease" ]; }`
+
+// passwordEnd is the line of the input after the password of sudo.
+const passwordEnd = "end-of-password"
+
+// asRoot runs a script as root if the account may do that, because recipes install packages. The first argument of the
+// script's command is followed by the address of the host: the third word of SSH_CONNECTION (ssh(1)).
+//
+// With a password, sudo reads the first line of the input, unless it needs none (sudo(8), -S). The script never
+// gets it.
+const asRoot = `address=${SSH_CONNECTION#* * }
+password=$1 script=$2 command=$3
+shift 3
+set -- sh -c "$script" sh "$command" "${address%% *}" "$@"
+if $password; then
+	set -- sh -c 'while read -r line && [ "$line" != ` + passwordEnd + ` ]; do :; done; unset line; exec "$@"' sh "$@"
+	` + staysAccount + ` || exec sudo -k -S -p '' -H "$@"
+fi
+` + staysAccount + ` || ! sudo -n true 2>/dev/null || exec sudo -n -H "$@"
+exec "$@"`
+
+// call returns the command that runs a command of a script on a host, and the text that its input must begin with.
+func (s settings) call(script, command string, arguments ...string) (line, prefix string) {
+	if s.password != "" {
+		prefix = s.password + "\n" + passwordEnd + "\n"
+	}
+	words := []string{"sh", "-c", asRoot, "sh", strconv.FormatBool(prefix != ""), script, command}
+	return shellword.Remote(append(words, arguments...)...), prefix
+}
+
+// runScript runs a command of a script, as root if possible. in may be nil.
+func (c *connection) runScript(
+	ctx context.Context, s settings, in io.Reader, script, command string, arguments ...string,
+) (string, error) {
+	if err := c.checkPassword(ctx, s.password); err != nil {
+		return "", err
+	}
+	line, prefix := s.call(script, command, arguments...)
+	inputs := []io.Reader{strings.NewReader(prefix)}
+	if in != nil {
+		inputs = append(inputs, in)
+	}
+	text, err := c.run(ctx, line, io.MultiReader(inputs...))
+	if err != nil {
+		c.password.doubt()
+	}
+	return text, err
+}
+
+var errPassword = errors.New("sudo refuses " + PasswordKey)
+
+// passwordPause is how long a refused password is not tried again, because hosts lock an account after some failures.
+const passwordPause = 10 * time.Minute
+
+// passwordCheck is what sudo has said about a password.
+type passwordCheck struct {
+	mu       sync.Mutex
+	password string
+	refusal  error
+	at       time.Time
+}
+
+// doubt lets an accepted password be checked again, because it may have been changed on the host.
+func (p *passwordCheck) doubt() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.refusal == nil {
+		p.password = ""
+	}
+}
+
+// checkPassword tries a password of sudo alone. After a wrong one, sudo would try the next lines of the input.
+func (c *connection) checkPassword(ctx context.Context, password string) error {
+	if password == "" {
+		return nil
+	}
+	p := &c.password
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.password == password && (p.refusal == nil || time.Since(p.at) < passwordPause) {
+		return p.refusal
+	}
+	check := shellword.Remote("sh", "-c", staysAccount+" ||\nexec sudo -k -S -p '' true")
+	_, err := c.run(ctx, check, strings.NewReader(password+"\n"))
+	if errors.As(err, new(*ssh.ExitError)) {
+		_, reason, _ := strings.Cut(err.Error(), ": ")
+		err = fmt.Errorf("%w: %s", errPassword, reason)
+	} else if err != nil {
+		return err
+	}
+	p.password, p.refusal, p.at = password, err, time.Now()
+	return err
+}

@@ -1,0 +1,180 @@
+package ssh
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	dialTimeout = 10 * time.Second
+	// keepAliveInterval is how often a host must answer on a connection.
+	keepAliveInterval = 10 * time.Second
+	// most is how many commands run at a time on one connection, besides a reporter and the shell of a user. OpenSSH allows
+	// 10 (sshd_config, MaxSessions).
+	most = 8
+	// A session that a server refuses is requested again after sessionPause, for sessionTimeout.
+	sessionPause, sessionTimeout = 50 * time.Millisecond, 5 * time.Second
+)
+
+// pool has the connections to hosts.
+type pool struct {
+	Options
+	hostKeys sync.Map // of the type ssh.PublicKey, by the fingerprints of targets
+
+	mu       sync.Mutex
+	conns    map[string]*connection // by host, account and identity
+	accounts map[string]string      // that have logged in, by the same
+	scans    map[string]*scan       // that have not begun, by hosts, account and identity
+	turns    map[string]*sync.Mutex // for one scan at a time, by the same
+	silent   map[string]bool        // hosts that did not answer the last time, by address
+}
+
+func (p *pool) close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for key, c := range p.conns {
+		c.close()
+		delete(p.conns, key)
+	}
+}
+
+// connection is the connection to one host.
+type connection struct {
+	client  *ssh.Client
+	account string
+	listen  func(ctx context.Context, address string) (net.Listener, error) // on the host
+	hostKey func(ctx context.Context) (ssh.PublicKey, error)
+	stop    func()        // ends the program that has the connection
+	lost    chan struct{} // closed at its end
+
+	slots    chan struct{}
+	scarce   atomic.Bool // the server has refused a session, so none is kept open
+	reporter reporter
+	password passwordCheck
+	once     sync.Once
+}
+
+func newConnection(client *ssh.Client, account string) *connection {
+	c := &connection{
+		client: client, account: account, stop: func() {}, lost: make(chan struct{}),
+		slots: make(chan struct{}, most), reporter: reporter{turn: make(chan struct{}, 1)},
+	}
+	go func() {
+		_ = client.Wait() // how it was lost does not matter
+		close(c.lost)
+	}()
+	return c
+}
+
+func (c *connection) close() {
+	c.once.Do(func() {
+		_ = c.client.Close() // it may be lost already
+		c.stop()
+	})
+}
+
+// connect returns the connection to a host. It opens a new one if there is none, or if the last one is lost.
+func (p *pool) connect(ctx context.Context, s settings, to host) (*connection, error) {
+	key := fmt.Sprintf("%q", []string{cmp.Or(to.User, s.user), to.Address(), s.identity, s.pin(to), s.routes[to.ID()]})
+	p.mu.Lock()
+	c, account := p.conns[key], p.accounts[key]
+	p.mu.Unlock()
+	if c != nil {
+		return c, nil
+	}
+	c, err := p.dial(ctx, s, to, account)
+	if err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if other := p.conns[key]; other != nil { // another call was faster
+		c.close()
+		return other, nil
+	}
+	p.conns[key], p.accounts[key] = c, c.account
+	go func() {
+		<-c.lost
+		defer c.close()
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if p.conns[key] == c {
+			delete(p.conns, key)
+		}
+	}()
+	return c, nil
+}
+
+// session opens a session. Where a server allows few of them, it waits for the end of others.
+func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
+	for begun := time.Now(); ; {
+		session, err := c.client.NewSession()
+		switch {
+		case err == nil:
+			return session, nil
+		case !errors.As(err, new(*ssh.OpenChannelError)):
+			c.close() // the next call opens another connection
+			return nil, fmt.Errorf("%w: %w", errLost, err)
+		case time.Since(begun) > sessionTimeout:
+			return nil, errNoSession
+		}
+		c.scarce.Store(true)
+		c.endReporter(ctx)
+		if err := target.Pause(ctx, sessionPause); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// run executes a command on the host. It is ended with ctx.
+func (c *connection) run(ctx context.Context, command string, in io.Reader) (string, error) {
+	select {
+	case c.slots <- struct{}{}:
+		defer func() { <-c.slots }()
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+	session, err := c.session(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer session.Close()
+	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
+	var out, complaints bytes.Buffer
+	session.Stdin, session.Stdout, session.Stderr = in, &out, &complaints
+	err = session.Run(command)
+	if ctx.Err() != nil {
+		return "", ctx.Err()
+	}
+	if missing := (*ssh.ExitMissingError)(nil); errors.As(err, &missing) {
+		c.close()
+		return "", fmt.Errorf("%w: %w", errLost, err)
+	}
+	if err != nil {
+		return "", fmt.Errorf("%w: %s", err, lastLine(complaints.String()))
+	}
+	return out.String(), nil
+}
+
+var (
+	errLost      = errors.New("the connection to the host was lost")
+	errNoSession = errors.New("its SSH server refuses another session (MaxSessions)")
+)
+
+func lastLine(text string) string {
+	text = strings.TrimSpace(text)
+	return text[strings.LastIndexByte(text, '\n')+1:]
+}

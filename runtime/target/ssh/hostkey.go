@@ -1,0 +1,167 @@
+package ssh
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/knownhosts"
+
+	"github.com/roboconf/workbench/internal/shellword"
+)
+
+// knownHostsFile is that of the user.
+const knownHostsFile = "~/.ssh/known_hosts"
+
+// pin returns the key or the fingerprint that the target demands of a host; "" if it demands none.
+func (s settings) pin(of host) string {
+	if s.anyHost {
+		return ""
+	}
+	return cmp.Or(s.hostKeys[of.ID()], s.hostKeys[of.Name])
+}
+
+// pinnedKey returns the key that the target demands of a host; nil if it demands none.
+func (p *pool) pinnedKey(ctx context.Context, l login) (ssh.PublicKey, error) {
+	want := l.pin(l.to)
+	if whole, _, _, _, err := ssh.ParseAuthorizedKey([]byte(want)); err == nil || want == "" {
+		return whole, nil
+	}
+	if key, known := p.hostKeys.Load(want); known {
+		return key.(ssh.PublicKey), nil
+	}
+	key, err := l.findKey(ctx, want)
+	if err == nil {
+		p.hostKeys.Store(want, key)
+	}
+	return key, err
+}
+
+// keyTypes are the algorithms for each key that a host can have, in the order of OpenSSH.
+var keyTypes = [][]string{
+	{ssh.KeyAlgoED25519},
+	{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521},
+	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA},
+}
+
+// findKey returns the key of the host that has a fingerprint. A server shows one key for each connection.
+func (l login) findKey(ctx context.Context, fingerprint string) (ssh.PublicKey, error) {
+	first := ""
+	for _, algorithms := range keyTypes {
+		var key ssh.PublicKey
+		_, err := l.handshake(ctx, algorithms, func(shown ssh.PublicKey) error {
+			key = shown
+			return errHostKey // nothing more is needed
+		})
+		switch {
+		case lacksAlgorithm(err):
+		case !errors.Is(err, errHostKey) || key == nil:
+			return nil, err
+		case fingerprint == ssh.FingerprintSHA256(key), strings.EqualFold(fingerprint, ssh.FingerprintLegacyMD5(key)):
+			return key, nil
+		default:
+			first = cmp.Or(first, ssh.FingerprintSHA256(key))
+		}
+	}
+	return nil, wrongKey(cmp.Or(first, "of an unknown type"), fingerprint)
+}
+
+// lacksAlgorithm reports whether a server has no key of the types that were asked for.
+func lacksAlgorithm(err error) bool {
+	var failed *ssh.AlgorithmNegotiationError
+	return errors.As(err, &failed) && failed.What == "host key"
+}
+
+func wrongKey(got, want string) error {
+	return fmt.Errorf("%w: its fingerprint is %s, not %s", errHostKey, got, want)
+}
+
+// knownAddress returns the address under which the known hosts have the host.
+func (l login) knownAddress() string {
+	switch alias := l.option("hostkeyalias"); {
+	case l.given: // see Admit
+		return l.to.Address()
+	case alias != "":
+		return net.JoinHostPort(alias, "22")
+	}
+	return l.server.Address()
+}
+
+// changedKey returns the error for a host that has another key than a file of known hosts.
+func (l login) changedKey(file string) error {
+	return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -f %s -R %s",
+		errHostKey, file, shellword.File(file), shellword.Join(knownhosts.Normalize(l.knownAddress())))
+}
+
+// unknownKey returns the error for a host that no file of known hosts has.
+func (l login) unknownKey(fingerprint string) error {
+	key := strings.ReplaceAll(l.to.Name, ":", `\:`) // a colon would end it
+	return fmt.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint",
+		errHostKey, key, fingerprint)
+}
+
+// verifier returns how the built-in client checks the identity of the host, and the algorithms that it may ask for.
+func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string, err error) {
+	switch {
+	case l.anyHost:
+		return func(ssh.PublicKey) error { return nil }, nil, nil
+	case l.pinned != nil:
+		return func(key ssh.PublicKey) error {
+			if !bytes.Equal(key.Marshal(), l.pinned.Marshal()) {
+				return wrongKey(ssh.FingerprintSHA256(key), ssh.FingerprintSHA256(l.pinned))
+			}
+			return nil
+		}, algorithmsOf(l.pinned), nil
+	}
+	files := slices.Concat(l.known, []string{home(knownHostsFile), "/etc/ssh/ssh_known_hosts"})
+	known, err := knownhosts.New(slices.DeleteFunc(files, func(file string) bool {
+		_, err := os.Stat(file)
+		return err != nil
+	})...)
+	if err != nil {
+		return nil, nil, fmt.Errorf("read the known hosts: %w", err)
+	}
+	var invalid *knownhosts.KeyError
+	if errors.As(known(l.knownAddress(), &net.TCPAddr{}, noKey{}), &invalid) {
+		for _, k := range invalid.Want { // the host could present a key of another type
+			algorithms = append(algorithms, algorithmsOf(k.Key)...)
+		}
+	}
+	if algorithms == nil {
+		algorithms = slices.Concat(keyTypes...)
+	}
+	return func(key ssh.PublicKey) error {
+		err := known(l.knownAddress(), &net.TCPAddr{}, key)
+		switch {
+		case err == nil:
+			return nil
+		case !errors.As(err, &invalid):
+			return fmt.Errorf("%w: %w", errHostKey, err)
+		case len(invalid.Want) > 0:
+			return l.changedKey(invalid.Want[0].Filename)
+		}
+		return l.unknownKey(ssh.FingerprintSHA256(key))
+	}, algorithms, nil
+}
+
+// algorithmsOf returns the signature algorithms of a host key.
+func algorithmsOf(key ssh.PublicKey) []string {
+	if key.Type() == ssh.KeyAlgoRSA {
+		return []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA}
+	}
+	return []string{key.Type()}
+}
+
+// noKey is a key that no host has.
+type noKey struct{}
+
+func (noKey) Type() string                        { return "none" }
+func (noKey) Marshal() []byte                     { return []byte("none") }
+func (noKey) Verify([]byte, *ssh.Signature) error { return errHostKey }

@@ -1,0 +1,185 @@
+package ssh
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	// leastDisk is the free space, in MB, without which the agent and its journal do not fit. Below littleDisk, packages may not.
+	leastDisk, littleDisk = 50, 500
+	// maxClockSkew is how much the clock of a host may differ from this one without a warning.
+	maxClockSkew = time.Minute
+)
+
+// facts are what the command probe finds out. What a host does not say is no problem.
+type facts struct {
+	unprivileged bool      // the script does not run as root
+	clock        time.Time // zero if it is not known
+	free         int64     // MB in the home folder, if hasFree
+	hasFree      bool
+	portUsed     bool   // another program listens on BrokerPort
+	noExec       string // the home folder, if no program runs there
+	readOnly     string // the home folder, if no file can be created there
+	noForwarding bool   // its SSH server refuses that
+	sameAs       string // an earlier host of the list with its identity
+}
+
+// read takes a line of the script.
+func (f *facts) read(name, value string) {
+	n, err := strconv.ParseInt(value, 10, 64)
+	switch {
+	case name == "port":
+		f.portUsed = true
+	case name == "noexec":
+		f.noExec = value
+	case name == "readonly":
+		f.readOnly = value
+	case err != nil:
+	case name == "account":
+		f.unprivileged = n != 0
+	case name == "clock":
+		f.clock = time.Unix(n, 0)
+	case name == "free":
+		f.free, f.hasFree = n>>10, true
+	}
+}
+
+// ErrNoSudo is the Problem of an account that cannot become root.
+var ErrNoSudo = errors.New("the account has no sudo without a password, so recipes cannot install packages; " +
+	"to be asked for one, add " + PasswordKey + " = ${secret:sudo} to the target")
+
+// Severity says what a Problem means for new machines.
+type Severity uint8
+
+// The severities.
+const (
+	Warning Severity = iota // a machine may work there
+	Silent                  // the host does not answer: machines use others
+	Denied                  // the host cannot be asked: no machine can be created
+	Unfit                   // a machine that gets the host fails
+)
+
+// Problem is what is wrong with a host.
+type Problem struct {
+	Host     string
+	Severity Severity
+	Err      error
+}
+
+func (p Problem) Error() string { return p.Host + ": " + p.Err.Error() }
+
+// Unwrap returns the cause.
+func (p Problem) Unwrap() error { return p.Err }
+
+// Inspect returns the problems of all hosts, in their order. It leaves nothing on them, and keeps the connections for
+// later calls.
+func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]Problem, error) {
+	s, r := h.read(properties)
+	if err := r.Err(inspecting, ""); err != nil {
+		return nil, err
+	}
+	type answer struct {
+		found
+		skew time.Duration
+	}
+	answers := each(s.hosts, func(to host) answer {
+		asked := time.Now()
+		f := h.look(ctx, s, to, "probe", BrokerPort)
+		return answer{f, skew(f.state.clock, asked, time.Now())}
+	})
+	first := map[string]string{} // by identity
+	var free []host
+	for i, a := range answers {
+		if id := a.state.identity; id != "" && first[id] == "" {
+			first[id] = s.hosts[i].ID()
+		} else {
+			answers[i].state.sameAs = first[id]
+		}
+		if a.err == nil && !a.state.leased {
+			free = append(free, s.hosts[i])
+		}
+	}
+	forbidden := map[string]bool{}
+	for i, is := range each(free, func(to host) bool {
+		c, err := h.connect(ctx, s, to)
+		return err == nil && c.forbidsForwarding(ctx)
+	}) {
+		forbidden[free[i].ID()] = is
+	}
+	var list []Problem
+	agents := map[string]error{} // by processor: reading one takes time
+	for i, a := range answers {
+		processor := a.state.processor
+		if _, read := agents[processor]; !read && a.err == nil && (s.agent != "" || s.agents[processors[processor]] != "") {
+			_, agents[processor] = s.program(processor)
+		}
+		a.state.noForwarding = forbidden[s.hosts[i].ID()]
+		list = append(list, s.problems(s.hosts[i], a.found, a.skew, agents[processor])...)
+	}
+	return list, ctx.Err()
+}
+
+const inspecting = "look at the hosts"
+
+// skew returns by how much a clock is wrong at least, which was read between two times.
+func skew(clock, from, to time.Time) time.Duration {
+	if clock.IsZero() {
+		return 0
+	}
+	return max(from.Sub(clock), clock.Sub(to), 0)
+}
+
+// problems judges the answer of a host. noAgent is why there is no agent for it.
+func (s settings) problems(on host, f found, skew time.Duration, noAgent error) (list []Problem) {
+	host := on.ID()
+	add := func(so bool, severity Severity, format string, args ...any) {
+		if so {
+			list = append(list, Problem{host, severity, fmt.Errorf(format, args...)})
+		}
+	}
+	switch st := f.state; {
+	case f.silent():
+		return []Problem{{host, Silent, f.err}}
+	case f.err != nil:
+		return []Problem{{host, Denied, failure("log in", target.Spec{}, f.err)}}
+	case st.sameAs != "":
+		return []Problem{{host, Unfit, fmt.Errorf("it is the same host as %s", st.sameAs)}}
+	case !st.leased: // no new machine gets one of the others
+		add(noAgent != nil, Unfit, "%w", noAgent)
+		add(st.lacks != "", Unfit, "it lacks %s", st.lacks)
+		add(st.noExec != "", Unfit, "no program runs in %s, which is mounted with noexec", st.noExec)
+		add(st.readOnly != "" && (!st.hasFree || st.free >= leastDisk), Unfit,
+			"no file can be created in %s", st.readOnly)
+		add(st.noForwarding, Unfit, "its SSH server does not forward ports, so the agent cannot reach the broker; "+
+			"allow that with AllowTcpForwarding and PermitListen")
+		add(st.hasFree && st.free < leastDisk, Unfit, "only %d MB of its disk are free", st.free)
+		add(st.hasFree && st.free >= leastDisk && st.free < littleDisk, Warning, "only %d MB of its disk are free", st.free)
+		add(st.portUsed, Warning, "another program uses the port %s, on which the agent reaches the broker", BrokerPort)
+		add(st.unprivileged && !s.pretend, Warning, "%w", ErrNoSudo)
+		address, _ := netip.ParseAddr(cmp.Or(s.announced(on), st.address)) // a name is not judged
+		add(address.IsLoopback() && len(s.hosts) > 1, Warning, "it announces the address %s, which other hosts cannot "+
+			"reach; set embedded.address.%s", address, strings.ReplaceAll(host, ":", `\:`))
+	}
+	add(skew > maxClockSkew, Warning, "its clock differs by %s from that of the manager", skew.Round(time.Minute))
+	return list
+}
+
+// Probe connects to every host, and checks that its agent can be copied and started there. Warnings are left out, see Inspect.
+func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
+	list, err := h.Inspect(ctx, properties)
+	for _, p := range list {
+		if p.Severity != Warning {
+			err = errors.Join(err, p)
+		}
+	}
+	return failure(inspecting, target.Spec{}, err)
+}

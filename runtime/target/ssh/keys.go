@@ -1,0 +1,90 @@
+package ssh
+
+import (
+	"bytes"
+	"net"
+	"os"
+	"slices"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/agent"
+)
+
+// defaultKeys are the private keys that are tried without the program ssh.
+var defaultKeys = []string{"~/.ssh/id_ed25519", "~/.ssh/id_ecdsa", "~/.ssh/id_rsa"}
+
+// keyFiles returns the private keys that a login tries besides those of the SSH agent. They may not exist.
+func (l login) keyFiles() (files []string) {
+	if l.identity != "" {
+		return []string{l.identity}
+	}
+	names := slices.Concat(l.options["identityfile"], inMovedHome(defaultKeys...))
+	if l.options == nil {
+		names = defaultKeys
+	}
+	for _, name := range names {
+		files = append(files, home(name))
+	}
+	return files
+}
+
+func readKey(file string) (ssh.Signer, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	return ssh.ParsePrivateKey(text)
+}
+
+// withCertificate returns a key, after its certificate if one is beside its file (ssh(1), -i).
+func withCertificate(file string, key ssh.Signer) []ssh.Signer {
+	text, _ := os.ReadFile(file + "-cert.pub") // most keys have none
+	public, _, _, _, _ := ssh.ParseAuthorizedKey(text)
+	if certificate, is := public.(*ssh.Certificate); is {
+		if signer, err := ssh.NewCertSigner(certificate, key); err == nil {
+			return []ssh.Signer{signer, key}
+		}
+	}
+	return []ssh.Signer{key}
+}
+
+// agentSockets returns the SSH agents that answer: that of the user's last command, then that of this process. If none
+// does, it returns the last one that was known, or "".
+func (p *pool) agentSockets() []string {
+	known := slices.Compact([]string{p.userAgent(), os.Getenv("SSH_AUTH_SOCK")})
+	known = slices.DeleteFunc(known, func(socket string) bool { return socket == "" })
+	alive := slices.DeleteFunc(slices.Clone(known), func(socket string) bool {
+		conn, err := dialAgent(socket)
+		return err != nil || conn.Close() != nil
+	})
+	if len(alive) > 0 {
+		return alive
+	}
+	return append(known, "")[:1]
+}
+
+func dialAgent(socket string) (net.Conn, error) {
+	conn, err := net.DialTimeout("unix", socket, dialTimeout)
+	if err != nil {
+		return nil, err
+	}
+	return conn, conn.SetDeadline(time.Now().Add(dialTimeout))
+}
+
+// agentKeys returns the keys of an SSH agent; none for the socket "".
+func agentKeys(socket string) ([]*agent.Key, error) {
+	if socket == "" {
+		return nil, nil
+	}
+	conn, err := dialAgent(socket)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return agent.NewClient(conn).List()
+}
+
+func hasKey(keys []*agent.Key, key ssh.PublicKey) bool {
+	return key != nil && slices.ContainsFunc(keys, func(k *agent.Key) bool { return bytes.Equal(k.Blob, key.Marshal()) })
+}

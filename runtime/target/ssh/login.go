@@ -1,0 +1,138 @@
+package ssh
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+)
+
+var (
+	errHostKey     = errors.New("the identity of the host is not known")
+	errDenied      = errors.New("the login is refused")
+	errUnreachable = errors.New("the host is unreachable")
+)
+
+// login is one attempt to log in to a host.
+type login struct {
+	settings
+	route
+	to      host
+	account string
+	agent   string        // the socket of the SSH agent; "" for none
+	pinned  ssh.PublicKey // the only key that the host may have; nil if the known hosts decide
+}
+
+// dial logs in to a host. account is the one that worked the last time; "" if there is none.
+func (p *pool) dial(ctx context.Context, s settings, to host, account string) (*connection, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	l := login{settings: s, route: s.route(ctx, to), to: to}
+	c, err := p.tryLogins(ctx, l, l.accounts(to, cmp.Or(to.User, s.user, account)))
+	switch {
+	case err == nil:
+	case l.refusal != "":
+		err = fmt.Errorf("%w; the configuration of ssh is not used: %s", err, l.refusal)
+	case l.given && (found{err: err}).silent():
+		err = fmt.Errorf("%w; a manager on another host does not use your jump hosts: it needs its own way to %s, "+
+			"for example a ProxyJump in its ~/.ssh/config", err, l.asked.Name)
+	}
+	return c, err
+}
+
+// tryLogins tries accounts and SSH agents until the host accepts one.
+func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *connection, err error) {
+	connect, err := l.client()
+	if err != nil {
+		return nil, err
+	}
+	agents := p.agentSockets()
+	l.account, l.agent = accounts[0], agents[0]
+	if l.pinned, err = p.pinnedKey(ctx, l); err != nil {
+		return nil, fmt.Errorf("connect to %s: %w", l.to.ID(), err)
+	}
+	for _, l.account = range accounts {
+		for _, l.agent = range agents {
+			if c, err = connect(l, ctx); err == nil {
+				return c, nil
+			}
+			if !errors.Is(err, errDenied) {
+				return nil, fmt.Errorf("connect to %s: %w", l.to.ID(), err)
+			}
+		}
+	}
+	l.agent = agents[0]
+	return nil, fmt.Errorf("log in to %s as %s: %w; %s", l.to.ID(), strings.Join(accounts, " or "), err, l.advice(err))
+}
+
+// client returns what logs in: the program ssh, unless the target has both the key and the trust, or ssh cannot
+// be used.
+func (l login) client() (func(login, context.Context) (*connection, error), error) {
+	builtin := l.options == nil
+	if l.identity != "" {
+		info, err := os.Stat(l.identity)
+		if err != nil {
+			return nil, fmt.Errorf("read the key of the account: %w", err)
+		}
+		open := info.Mode().Perm()&0o077 != 0 // ssh ignores such a key
+		if _, err := readKey(l.identity); err == nil && (open || l.anyHost || l.pin(l.to) != "") {
+			builtin = true
+		}
+	}
+	if builtin {
+		return login.builtin, nil
+	}
+	return login.openSSH, nil
+}
+
+// advice says how a refused login can be mended.
+func (l login) advice(refusal error) string {
+	if strings.Contains(refusal.Error(), tooManyKeys) {
+		return "the SSH agent has more keys than the host tries: set " + keyIdentity +
+			", or IdentityFile and IdentitiesOnly in ~/.ssh/config"
+	}
+	inAgent, silent := agentKeys(l.agent)
+	usable := len(inAgent) > 0
+	for _, file := range l.keyFiles() {
+		_, err := readKey(file)
+		if locked := (*ssh.PassphraseMissingError)(nil); errors.As(err, &locked) && !hasKey(inAgent, locked.PublicKey) {
+			return "the key " + file + " is locked by a passphrase: add it to an SSH agent with ssh-add"
+		}
+		usable = usable || !errors.Is(err, os.ErrNotExist)
+	}
+	switch {
+	case silent != nil && l.identity == "":
+		return "the SSH agent has ended: run a command of this environment in a terminal whose agent has the key"
+	case !usable:
+		return "this account has no SSH key: add one with ssh-add, create one with ssh-keygen, or set " + keyIdentity
+	}
+	return "add the public key of this account to ~/.ssh/authorized_keys there, or set " +
+		keyUser + " and " + keyIdentity
+}
+
+// tooManyKeys is in the message with which sshd hangs up after MaxAuthTries.
+const tooManyKeys = "Too many authentication failures"
+
+// proxyFailure returns the error for what a jump host or a proxy command has complained of; nil if it said nothing.
+func proxyFailure(complaints string) error {
+	lines := strings.FieldsFunc(complaints, func(r rune) bool { return r == '\r' || r == '\n' })
+	for _, line := range lines {
+		switch {
+		case strings.Contains(line, "Host key verification failed"):
+			return fmt.Errorf("%w: that of its jump host; connect once with ssh", errHostKey)
+		case strings.Contains(line, "Permission denied ("), strings.Contains(line, tooManyKeys):
+			return fmt.Errorf("%w by its jump host: %s", errDenied, strings.TrimSuffix(line, "."))
+		case strings.Contains(line, "open failed: "):
+			_, reason, _ := strings.Cut(line, "open failed: ")
+			return fmt.Errorf("%w from its jump host: %s", errUnreachable, reason)
+		}
+	}
+	if len(lines) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: its proxy says: %s", errUnreachable, lines[len(lines)-1])
+}

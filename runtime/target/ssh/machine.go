@@ -1,0 +1,240 @@
+package ssh
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"runtime"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const ownProcessor = runtime.GOARCH
+
+var (
+	errNoHost = errors.New("no host of the pool is free")
+	errBusy   = errors.New("another machine was created there meanwhile")
+	errNested = errors.New("a host cannot hold a machine inside another one")
+)
+
+// Create takes a free host for the machine, or finds the one that it has, and gives it the user data.
+func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
+	m, err := h.create(ctx, spec)
+	return m, failure("create the machine", spec, err)
+}
+
+func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine, error) {
+	none := target.Machine{Key: spec.Key}
+	s, r := h.read(spec.Properties)
+	if err := r.Err("create the machine", spec.Key.Scope); err != nil {
+		return none, err
+	}
+	if strings.Count(spec.Key.Scope, "/") > 1 {
+		return none, errNested
+	}
+	answers := h.all(ctx, s)
+	to, st, err := s.find(answers, spec.Key)
+	if err == nil && st.agent == "" { // a lease is renewed
+		to, st, err = h.take(ctx, s, answers, spec)
+	}
+	if err != nil {
+		return none, err
+	}
+	return s.machine(spec.Key, to, st), nil
+}
+
+// find returns the host of a machine whose id is not known, with its state, which has no lease if there is none.
+//
+// Hosts that do not answer are left out while another one answers. They cannot run the agent of this machine, because it
+// is only started when the id is known (target.Options.Created). A lease without an agent expires.
+func (s settings) find(answers []found, key target.Key) (host, state, error) {
+	var err, silent error
+	answered := false
+	for i, f := range answers {
+		switch {
+		case f.silent():
+			silent = errors.Join(silent, f.err)
+		case f.err != nil:
+			err = errors.Join(err, f.err)
+		case f.state.leased && f.state.Key == key:
+			return s.hosts[i], f.state, nil
+		default:
+			answered = true
+		}
+	}
+	if !answered {
+		err = errors.Join(err, silent)
+	}
+	return host{}, state{}, err
+}
+
+// take leases the first host that is free and has the labels. If another process leases another host for the same machine
+// at the same time, both give theirs back.
+func (h *Handler) take(ctx context.Context, s settings, answers []found, spec target.Spec) (host, state, error) {
+	key, err := json.Marshal(lease{spec.Key, spec.Origin})
+	if err != nil {
+		return host{}, state{}, err
+	}
+	for _, to := range s.candidates(answers, spec.Key, h.plannedHosts()) {
+		st, err := h.ask(ctx, s, to, strings.NewReader(spec.UserData), "take", spec.Key.Token(), string(key), digestOf([]byte(spec.UserData)))
+		if err != nil {
+			return to, st, err
+		}
+		if st.other {
+			continue
+		}
+		for i, f := range h.all(ctx, s) {
+			elsewhere := s.hosts[i].Address() != to.Address() && f.state.identity != st.identity
+			if elsewhere && f.state.leased && f.state.Key == spec.Key {
+				_, err := h.ask(ctx, s, to, nil, "end", spec.Key.Token(), "0")
+				return to, st, errors.Join(errBusy, err)
+			}
+		}
+		return to, st, nil
+	}
+	return host{}, state{}, s.noHost(answers, spec.Key.Scope)
+}
+
+// noHost says why no host can serve a machine.
+func (s settings) noHost(answers []found, scope string) error {
+	if name := s.namedHost(scope); name != "" {
+		return fmt.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed", errNoHost, name)
+	}
+	var silent []string
+	for i, f := range answers {
+		if f.silent() && s.hosts[i].Serves(s.labels) {
+			silent = append(silent, s.hosts[i].ID())
+		}
+	}
+	what, but := "", ""
+	if len(s.labels) > 0 {
+		what = " with the labels " + strings.Join(s.labels, ", ")
+	}
+	if len(silent) > 0 {
+		but = "; no answer from " + strings.Join(silent, ", ")
+	}
+	return fmt.Errorf("%w: %d hosts%s serve machines already, or lack a label%s", errNoHost, len(s.hosts)-len(silent), what, but)
+}
+
+// machine converts the state of a host.
+func (s settings) machine(k target.Key, on host, st state) target.Machine {
+	if !st.leased || st.Key != k {
+		return target.Machine{Key: k, Phase: target.Absent}
+	}
+	m := target.Machine{Key: k, ID: on.ID(), Address: cmp.Or(s.announced(on), st.address), Phase: target.Creating}
+	switch {
+	case st.agent == "running" && st.given != s.announced(on):
+		m.Phase, m.Reason = target.Stopped, "its address has changed to "+m.Address
+	case st.agent == "running":
+		m.Phase = target.Running
+	case st.agent == "stopped":
+		m.Phase, m.Reason = target.Stopped, st.reason
+	}
+	return m
+}
+
+// Observe implements target.Handler.
+func (h *Handler) Observe(ctx context.Context, spec target.Spec) (target.Machine, error) {
+	unknown := target.Machine{Key: spec.Key}
+	s, r := h.read(spec.Properties)
+	if err := r.Err("look at the machine", spec.Key.Scope); err != nil {
+		return unknown, err
+	}
+	on, st, err := h.locate(ctx, s, spec)
+	if err != nil {
+		return unknown, failure("look at the machine", spec, err)
+	}
+	return s.machine(spec.Key, on, st), nil
+}
+
+// locate is find, which asks only the host that is known. That may have left the pool: its machine stays there.
+func (h *Handler) locate(ctx context.Context, s settings, spec target.Spec) (host, state, error) {
+	if spec.ID == "" {
+		return s.find(h.all(ctx, s), spec.Key)
+	}
+	on, err := targetkeys.ParseHost(spec.ID)
+	for _, one := range s.hosts {
+		if one.ID() == spec.ID {
+			on, err = one, nil
+		}
+	}
+	if err != nil { // no machine of this handler has such an id
+		return s.find(h.all(ctx, s), spec.Key)
+	}
+	st, err := h.ask(ctx, s, on, nil, "status")
+	return on, st, err
+}
+
+// Advance copies the agent to the host and starts it. It restarts an agent that announces another address than the
+// target gives it; services keep running.
+func (h *Handler) Advance(ctx context.Context, spec target.Spec, _ target.Machine) (done bool, again time.Duration, err error) {
+	done, again, err = h.advance(ctx, spec)
+	return done, again, failure("start the machine", spec, err)
+}
+
+func (h *Handler) advance(ctx context.Context, spec target.Spec) (done bool, again time.Duration, err error) {
+	s, r := h.read(spec.Properties)
+	if err := r.Err("start the machine", spec.Key.Scope); err != nil {
+		return false, 0, err
+	}
+	on, st, err := h.locate(ctx, s, spec)
+	switch {
+	case err != nil || !st.leased:
+		return false, 0, err
+	case st.agent != "running":
+		return false, startTime, h.launch(ctx, s, on, st, spec.Key, "start")
+	case st.given != s.announced(on):
+		return false, startTime, h.replaceAgent(ctx, s, on, spec.Key)
+	}
+	return true, 0, nil
+}
+
+// startTime is how long an agent may take to end because of wrong settings.
+const startTime = 100 * time.Millisecond
+
+// Destroy ends the agent and everything that its recipes left running, then frees the host. Installed packages stay.
+func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
+	s, r := h.read(spec.Properties)
+	if err := r.Err("destroy the machine", spec.Key.Scope); err != nil {
+		return err
+	}
+	on, st, err := h.locate(ctx, s, spec)
+	if err == nil && st.leased && st.Key == spec.Key {
+		s.foreign = spec.Key.Domain != h.Domain
+		_, err = h.ask(ctx, s, on, nil, "end", spec.Key.Token(), strconv.Itoa(int(s.grace/(100*time.Millisecond))))
+	}
+	return failure("destroy the machine", spec, err)
+}
+
+// List implements target.Handler. With an error that wraps target.Unanswered, it returns the machines of the other
+// hosts.
+func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
+	s, r := h.read(properties)
+	if err := r.Err("list the machines", ""); err != nil {
+		return nil, err
+	}
+	var list []target.Machine
+	silent := target.Unanswered{}
+	for i, f := range h.all(ctx, s) {
+		if f.err != nil {
+			silent[s.hosts[i].ID()] = f.err
+		} else if f.state.leased && (domain == "" || f.state.Key.Domain == domain) {
+			m := s.machine(f.state.Key, s.hosts[i], f.state)
+			m.Origin = f.state.Origin
+			list = append(list, m)
+		}
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, failure("list the machines", target.Spec{}, err)
+	}
+	if len(silent) > 0 {
+		return list, failure("list the machines", target.Spec{}, silent)
+	}
+	return list, nil
+}

@@ -1,0 +1,190 @@
+package ssh
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"golang.org/x/crypto/ssh"
+	"golang.org/x/crypto/ssh/knownhosts"
+)
+
+// master is the program ssh with a connection that this process uses through a socket (PROTOCOL.mux of OpenSSH).
+type master struct {
+	*child
+	folder   string // has its sockets
+	forwards atomic.Int32
+}
+
+func (m *master) socket() string { return filepath.Join(m.folder, "s") }
+
+// plainFolder matches folders that are short enough for sockets (unix(7)), and that ssh reads as they are written.
+var plainFolder = regexp.MustCompile(`^/[\w/.+-]{0,54}$`)
+
+// openSSH lets the program ssh log in.
+func (l login) openSSH(ctx context.Context) (c *connection, err error) {
+	m, parent := &master{}, os.TempDir()
+	if !plainFolder.MatchString(parent) {
+		parent = "/tmp"
+	}
+	if m.folder, err = os.MkdirTemp(parent, "rbc-"); err != nil {
+		return nil, err
+	}
+	log := &sshLog{entered: make(chan struct{})}
+	args, err := l.masterArguments(m)
+	if err == nil {
+		m.child, err = startChild(m.folder, l.agent, log, args...)
+	}
+	if err != nil {
+		_ = os.RemoveAll(m.folder)
+		return nil, fmt.Errorf("start ssh: %w", err)
+	}
+	select {
+	case <-log.entered:
+	case <-m.done:
+		return nil, l.explain(log, m.stop())
+	case <-ctx.Done():
+		m.stop()
+		return nil, ctx.Err()
+	}
+	client, err := m.attach(ctx)
+	if err != nil {
+		m.stop()
+		return nil, fmt.Errorf("%w: %w", errLost, err)
+	}
+	c = newConnection(client, l.account)
+	c.stop, c.listen = func() { m.stop() }, m.listen
+	c.hostKey = func(ctx context.Context) (ssh.PublicKey, error) {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		return l.findKey(ctx, log.fingerprint)
+	}
+	return c, nil
+}
+
+// masterArguments returns the call of ssh. Its options override the configuration (ssh_config(5)).
+func (l login) masterArguments(m *master) ([]string, error) {
+	options := []string{
+		"ControlMaster=yes", "ControlPersist=no", "BatchMode=yes", "ClearAllForwardings=yes", "PermitLocalCommand=no",
+		"UpdateHostKeys=no", "LogLevel=DEBUG1", "FingerprintHash=sha256", "ServerAliveCountMax=1",
+		fmt.Sprint("ServerAliveInterval=", keepAliveInterval.Seconds()),
+	}
+	if l.option("forkafterauthentication") == "yes" { // versions before 8.7 refuse the option
+		options = append(options, "ForkAfterAuthentication=no")
+	}
+	keys := inMovedHome(defaultKeys...)
+	if l.identity != "" {
+		keys, options = []string{l.identity}, append(options, "IdentitiesOnly=yes")
+	}
+	for _, file := range keys {
+		options = append(options, "IdentityFile="+configWords(strings.ReplaceAll(file, "%", "%%")))
+	}
+	trust, err := l.trustOptions(m.folder)
+	args := []string{"ssh", "-N", "-T", "-a", "-x", "-S", m.socket(), "-E", "/dev/stdout"}
+	for _, option := range append(options, trust...) {
+		args = append(args, "-o", option)
+	}
+	return append(args, l.destination(l.account)...), err
+}
+
+// trustOptions returns the options for what the target says about the identity of the host.
+func (l login) trustOptions(folder string) (options []string, err error) {
+	switch {
+	case l.anyHost:
+		return []string{
+			"StrictHostKeyChecking=no", "UserKnownHostsFile=/dev/null", "GlobalKnownHostsFile=/dev/null",
+		}, nil
+	case l.pinned != nil:
+		file := filepath.Join(folder, "known_hosts")
+		options = []string{
+			"StrictHostKeyChecking=yes", "UserKnownHostsFile=" + file, "GlobalKnownHostsFile=/dev/null",
+			"HostKeyAlias=pinned", "CheckHostIP=no", "VerifyHostKeyDNS=no", "NoHostAuthenticationForLocalhost=no",
+			"HostKeyAlgorithms=" + strings.Join(algorithmsOf(l.pinned), ","),
+		}
+		if l.option("knownhostscommand") != "" {
+			options = append(options, "KnownHostsCommand=none")
+		}
+		return options, os.WriteFile(file, append([]byte("pinned "), ssh.MarshalAuthorizedKey(l.pinned)...), 0o600)
+	case l.given:
+		options = []string{"HostKeyAlias=" + knownhosts.Normalize(l.knownAddress())}
+	}
+	if more := slices.Concat(l.known, inMovedHome(knownHostsFile)); len(more) > 0 { // ssh never writes to global files
+		files := append(more, strings.Fields(l.option("globalknownhostsfile"))...)
+		options = append(options, "GlobalKnownHostsFile="+configWords(files...))
+	}
+	return options, nil
+}
+
+// configWords quotes the arguments of an option of ssh.
+func configWords(words ...string) string {
+	quoted := make([]string, len(words))
+	for i, word := range words {
+		quoted[i] = `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(word) + `"`
+	}
+	return strings.Join(quoted, " ")
+}
+
+// attach returns a client for sessions on the connection.
+func (m *master) attach(ctx context.Context) (*ssh.Client, error) {
+	raw, err := (&net.Dialer{}).DialContext(ctx, "unix", m.socket())
+	if err != nil {
+		return nil, err
+	}
+	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
+	conn, channels, requests, err := ssh.NewControlClientConn(raw)
+	if err != nil {
+		_ = raw.Close()
+		return nil, err
+	}
+	return ssh.NewClient(conn, channels, requests), nil
+}
+
+// listen lets the host forward an address to a socket of this process. The client of attach cannot ask for that,
+// because ssh does not pass on the answers to global requests (channel_proxy_upstream in channels.c).
+func (m *master) listen(ctx context.Context, address string) (net.Listener, error) {
+	socket := filepath.Join(m.folder, fmt.Sprint("f", m.forwards.Add(1)))
+	l, err := net.Listen("unix", socket)
+	if err != nil {
+		m.stop() // its folder is gone
+		return nil, errors.Join(errLost, err)
+	}
+	control := func(ctx context.Context, command string) error {
+		ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+		defer cancel()
+		args := []string{"-F", "/dev/null", "-S", m.socket(), "-O", command, "-R", address + ":" + socket, "host"}
+		said, err := exec.CommandContext(ctx, "ssh", args...).CombinedOutput()
+		if err == nil || strings.Contains(string(said), "forwarding request failed") {
+			return err
+		}
+		m.stop() // it is not known what the host forwards
+		return fmt.Errorf("%w: %s", errLost, cmp.Or(lastLine(string(said)), err.Error()))
+	}
+	if err := control(context.WithoutCancel(ctx), "forward"); err != nil {
+		_ = l.Close()
+		if !errors.Is(err, errLost) {
+			err = errors.New("the request is refused")
+		}
+		return nil, err
+	}
+	return forward{l, sync.OnceValue(func() error {
+		return errors.Join(l.Close(), control(context.WithoutCancel(ctx), "cancel"))
+	})}, nil
+}
+
+// forward is a listener whose end cancels a forwarding.
+type forward struct {
+	net.Listener
+	cancel func() error
+}
+
+func (f forward) Close() error { return f.cancel() }

@@ -1,0 +1,82 @@
+package ssh
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"golang.org/x/crypto/ssh"
+)
+
+// sshLog reads what ssh logs until it has logged in. Its fields may be read after that, or after the end of ssh.
+// The texts are those of OpenSSH: clientloop.c, sshconnect.c, sshconnect2.c.
+type sshLog struct {
+	entered     chan struct{} // closed when the socket of ssh answers
+	fingerprint string        // of the host
+	errors      []string
+	rest        string // a line without its end
+	complete    bool
+}
+
+var (
+	shownKey     = regexp.MustCompile(`^debug1: Server host (?:key|certificate): \S+ (SHA256:[\w+/]+)`)
+	offendingKey = regexp.MustCompile(`(?m)^Offending \S+ key in (.+):\d+$`)
+	invalidKey   = regexp.MustCompile(`(?m)^(Certificate invalid: .*|.* (marked as revoked|revoked by file .*))`)
+)
+
+func (l *sshLog) Write(p []byte) (int, error) {
+	for l.rest += string(p); !l.complete; {
+		line, rest, whole := strings.Cut(l.rest, "\n")
+		if !whole {
+			return len(p), nil
+		}
+		l.rest, line = rest, strings.TrimSpace(line)
+		switch key := shownKey.FindStringSubmatch(line); {
+		case key != nil:
+			l.fingerprint = key[1]
+		case strings.HasPrefix(line, "debug1: Entering interactive session"):
+			l.complete = true
+			close(l.entered)
+		case line != "" && !strings.HasPrefix(line, "debug") && !strings.HasPrefix(line, "OpenSSH_"):
+			l.errors = append(l.errors, line)
+		}
+	}
+	l.rest = ""
+	return len(p), nil
+}
+
+// explain returns why ssh has ended without a login. complaints are those of its proxy, and the banners of servers.
+func (l login) explain(log *sshLog, complaints string) error {
+	text := strings.Join(log.errors, "\n")
+	switch {
+	case strings.Contains(text, "Host key verification failed"), invalidKey.MatchString(text) && !denied(text):
+		return l.untrusted(log.fingerprint, text)
+	case strings.Contains(text, "no matching host key type") && l.pinned != nil:
+		return fmt.Errorf("%w: it has no key of the known type, %s", errHostKey, l.pinned.Type())
+	case strings.Contains(text, tooManyKeys):
+		return fmt.Errorf("%w: %s", errDenied, tooManyKeys)
+	case denied(text):
+		return errDenied
+	case l.proxied() && log.fingerprint == "" && proxyFailure(complaints) != nil:
+		return proxyFailure(complaints)
+	}
+	reason := cmp.Or(lastLine(text), lastLine(complaints), "ssh has ended")
+	return fmt.Errorf("%w: %s", errUnreachable, strings.TrimPrefix(reason, "ssh: "))
+}
+
+func denied(log string) bool { return strings.Contains(log, "Permission denied (") }
+
+// untrusted returns why ssh does not accept the key of the host.
+func (l login) untrusted(fingerprint, log string) error {
+	if l.pinned != nil {
+		return wrongKey(fingerprint, ssh.FingerprintSHA256(l.pinned))
+	}
+	if reason := invalidKey.FindString(log); reason != "" {
+		return fmt.Errorf("%w: %s", errHostKey, reason)
+	}
+	if file := offendingKey.FindStringSubmatch(log); file != nil {
+		return l.changedKey(file[1])
+	}
+	return l.unknownKey(fingerprint)
+}

@@ -1,0 +1,296 @@
+package ssh
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// script is what the handler runs on hosts.
+//
+//go:embed machine.sh
+var script string
+
+// state is what a host says about itself.
+type state struct {
+	processor  string // uname -m
+	address    string // at which its SSH server was reached
+	given      string // the address that the target gave to its agent
+	identity   string // the same for all addresses of a host
+	expired    bool   // another machine may replace the lease
+	lacks      string // a program that it needs
+	leased     bool
+	lease                  // of its machine
+	agent      string      // "", "running" or "stopped"
+	reason     string      // the last line that a stopped agent printed
+	has        []string    // digests of agents that are stored there
+	other      bool        // the command was for another machine
+	failed     bool        // the program of the command run
+	term       target.Term // the highest one that its machine has seen
+	superseded bool        // the command had a lower one
+	facts                  // only of the command probe
+}
+
+// lease is what a host keeps of its machine.
+type lease struct {
+	target.Key
+	Origin target.Origin
+}
+
+// ask runs a command of the script on a host.
+func (h *Handler) ask(ctx context.Context, s settings, to host, in io.Reader, command string, arguments ...string) (state, error) {
+	h.step(command)
+	c, err := h.connect(ctx, s, to)
+	if err != nil {
+		return state{}, err
+	}
+	if command == "status" {
+		if err := c.checkPassword(ctx, s.password); err != nil {
+			return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
+		}
+		if text, _ := c.report(ctx, s); text != "" { // otherwise a new session says why
+			if st, err := parseState(text); !errors.Is(err, ErrHidden) {
+				return st, err
+			}
+			c.endReporter(ctx) // the account may have got sudo since
+		}
+	}
+	term := fmt.Sprintf("term=%d\n", h.Term)
+	if s.foreign {
+		term = "term=\n"
+	}
+	text, err := c.runScript(ctx, s, in, term+script, command, arguments...)
+	if command == "take" || command == "end" { // the lease decides which account runs the script
+		c.endReporter(ctx)
+	}
+	var st state
+	if err == nil {
+		st, err = parseState(text)
+	}
+	if st.superseded && command != "claim" {
+		err = target.ErrSuperseded
+	}
+	if err != nil {
+		return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
+	}
+	return st, nil
+}
+
+// ErrHidden reports a machine that cannot be seen. It must not be taken for absent.
+var ErrHidden = errors.New("it has a machine of root, and the account has no sudo")
+
+// outputMark is the first line that the script prints.
+const outputMark = "roboconf-output\n"
+
+func parseState(text string) (st state, err error) {
+	if _, own, marked := strings.Cut(text, outputMark); marked {
+		text = own
+	}
+	for line := range strings.Lines(text) {
+		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
+		switch name {
+		case "processor":
+			st.processor = value
+		case "address":
+			st.address = value
+		case "given":
+			st.given = value
+		case "identity":
+			st.identity = value
+		case "expired":
+			st.expired = true
+		case "hidden":
+			return st, ErrHidden
+		case "lacks":
+			st.lacks = value
+		case "lease":
+			st.leased = true
+			if err := json.Unmarshal([]byte(value), &st.lease); err != nil {
+				return st, fmt.Errorf("read the lease: %w", err)
+			}
+		case "agent":
+			st.agent = value
+		case "reason":
+			st.reason = value
+		case "has":
+			st.has = append(st.has, value)
+		case "term":
+			if _, err := fmt.Sscan(value, &st.term); err != nil {
+				return st, fmt.Errorf("read the term: %w", err)
+			}
+		case "superseded":
+			st.superseded = true
+		case "other":
+			st.other = true
+		case "failed":
+			st.failed = true
+		default:
+			st.facts.read(name, value)
+		}
+	}
+	return st, nil
+}
+
+// found is the answer of one host.
+type found struct {
+	state state
+	err   error
+}
+
+// silent reports whether the host did not answer. It may answer later, unlike one that refuses this account.
+func (f found) silent() bool {
+	class := target.ClassOf(failure("", target.Spec{}, f.err))
+	return class == target.Unavailable || class == target.Timeout
+}
+
+// parallel is how many hosts are asked at a time.
+const parallel = 16
+
+// scan is one question to all hosts, which several callers share.
+type scan struct {
+	answers []found
+	done    chan struct{} // closed when the answers are there
+}
+
+// all returns the state of every host, in the order of the hosts. The answers are never older than the call. Callers that
+// wait for the same hosts share them: otherwise n machines would ask n hosts n times.
+func (h *Handler) all(ctx context.Context, s settings) []found {
+	key := fmt.Sprint(s.hosts, s.user, s.identity, digestOf([]byte(s.password)))
+	h.mu.Lock()
+	next := h.scans[key]
+	if next == nil { // none that has not begun
+		next = &scan{done: make(chan struct{})}
+		h.scans[key] = next
+		turn := h.turns[key]
+		if turn == nil {
+			turn = new(sync.Mutex)
+			h.turns[key] = turn
+		}
+		go func() {
+			turn.Lock()
+			defer turn.Unlock()
+			h.mu.Lock()
+			delete(h.scans, key) // later callers need later answers
+			h.mu.Unlock()
+			next.answers = each(s.hosts, func(to host) found { return h.look(context.WithoutCancel(ctx), s, to, "status") })
+			close(next.done)
+		}()
+	}
+	h.mu.Unlock()
+	select {
+	case <-next.done:
+		return next.answers
+	case <-ctx.Done():
+		return slices.Repeat([]found{{err: ctx.Err()}}, len(s.hosts))
+	}
+}
+
+// silentTimeout is how long a host has to answer that did not answer the last time.
+const silentTimeout = 2 * time.Second
+
+// look runs a command that only reads on a host. A silent host must not delay every new machine, so it is not waited for much longer
+// than others need. Its connection is opened in the background, so that a slow host is used from the next time on.
+func (h *Handler) look(ctx context.Context, s settings, to host, command string, arguments ...string) (f found) {
+	h.mu.Lock()
+	limit := dialTimeout
+	if h.silent[to.Address()] {
+		limit = silentTimeout
+	}
+	h.mu.Unlock()
+	answer := make(chan found, 1)
+	go func() {
+		st, err := h.ask(ctx, s, to, nil, command, arguments...)
+		answer <- found{st, err}
+	}()
+	select {
+	case f = <-answer:
+	case <-time.After(limit):
+		f.err = fmt.Errorf("ask %s: no answer within %s: %w", to.ID(), limit, context.DeadlineExceeded)
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.silent[to.Address()] = f.silent()
+	return f
+}
+
+// each does something for many hosts at a time, and returns the results in their order.
+func each[T any](hosts []host, do func(host) T) []T {
+	results := make([]T, len(hosts))
+	slots := make(chan struct{}, parallel)
+	var work sync.WaitGroup
+	for i, to := range hosts {
+		work.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			results[i] = do(to)
+		})
+	}
+	work.Wait()
+	return results
+}
+
+// processors are the names of uname -m, by the names of Go.
+var processors = map[string]string{"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm", "armv6l": "arm", "i686": "386", "riscv64": "riscv64"}
+
+// errNoProgram reports that there is no agent for the processor of a host.
+var errNoProgram = errors.New("there is no agent for its processor")
+
+// program returns the agent for a processor, and its digest.
+func (s settings) program(processor string) (program, error) {
+	name := processors[processor]
+	path := s.agents[name]
+	if path == "" && name == ownProcessor {
+		path = s.agent
+	}
+	if path == "" {
+		return program{}, fmt.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)
+	}
+	text, err := ReadAgent(path)
+	if errors.Is(err, fs.ErrNotExist) && name != ownProcessor {
+		return program{}, fmt.Errorf("%w: %w", errNoProgram, target.MissingAgent(name, path))
+	}
+	if err != nil {
+		return program{}, err
+	}
+	return program{text, digestOf(text)}, nil
+}
+
+// digestOf returns what sha256sum prints for a text.
+func digestOf(text []byte) string {
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:])
+}
+
+// ReadAgent reads the program of an agent. Anything else is refused: the file is copied to other hosts, and its path may be
+// somebody else's choice.
+func ReadAgent(path string) ([]byte, error) {
+	text, err := os.ReadFile(home(path))
+	if err != nil {
+		return nil, fmt.Errorf("read the agent: %w", err)
+	}
+	if !bytes.HasPrefix(text, []byte("\x7fELF")) && !bytes.HasPrefix(text, []byte("#!")) {
+		return nil, fmt.Errorf("read the agent: %s is no program for Linux", path)
+	}
+	return text, nil
+}
+
+type program struct {
+	text   []byte
+	digest string
+}
+
+func (p program) reader() io.Reader { return bytes.NewReader(p.text) }

@@ -1,0 +1,181 @@
+package ssh
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"os/user"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+)
+
+// defaultAccount is tried where a target names no account.
+const defaultAccount = "ubuntu"
+
+// route is the way to the SSH server of a host.
+type route struct {
+	server  host                // its address, with the account that ssh would use
+	asked   host                // the name that ssh is given
+	given   bool                // the target has the route
+	options map[string][]string // what ssh -G prints; nil if ssh cannot be used
+	refusal string              // why ssh cannot be used although it is there
+}
+
+// option returns a setting of ssh; "" if it has none.
+func (r route) option(name string) string {
+	if values := r.options[name]; len(values) > 0 && values[0] != "none" {
+		return values[0]
+	}
+	return ""
+}
+
+func (r route) proxied() bool { return r.option("proxyjump") != "" || r.option("proxycommand") != "" }
+
+// redirects reports whether the route leads elsewhere than the name of a host alone.
+func (r route) redirects(to host) bool {
+	return r.proxied() || !strings.EqualFold(r.server.Address(), to.Address())
+}
+
+// accounts returns the accounts that are tried. The default one is first where it worked before ssh was asked.
+func (r route) accounts(to host, named string) []string {
+	switch {
+	case named != "":
+		return []string{named}
+	case r.server.User == "" || r.server.User == defaultAccount:
+		return []string{defaultAccount}
+	case r.redirects(to):
+		return []string{r.server.User, defaultAccount}
+	}
+	return []string{defaultAccount, r.server.User}
+}
+
+// route asks ssh for the way to a host.
+func (s settings) route(ctx context.Context, to host) route {
+	r := route{asked: to}
+	if given, err := targetkeys.ParseHost(s.routes[to.ID()]); err == nil {
+		r.asked, r.given = given, true
+	}
+	r.asked.User = cmp.Or(to.User, s.user, r.asked.User)
+	r.server = r.asked
+	// ssh puts both into the shell commands of its configuration, and a target may be that of others.
+	if !runsSSH || strings.ContainsAny(r.asked.Name+r.asked.User, "`$;&|<>(){}\\'\" \t\r\n") {
+		return r
+	}
+	var out, complaints bytes.Buffer
+	cmd := exec.CommandContext(ctx, "ssh", append([]string{"-G", "-T"}, r.destination(r.asked.User)...)...)
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, &complaints, time.Second
+	if cmd.Run() != nil {
+		r.refusal, _, _ = strings.Cut(strings.TrimSpace(complaints.String()), "\n")
+		return r
+	}
+	r.options = map[string][]string{}
+	for line := range strings.Lines(out.String()) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
+		r.options[name] = append(r.options[name], value)
+	}
+	r.server.User = cmp.Or(r.option("user"), r.server.User)
+	r.server.Name, r.server.Port = cmp.Or(r.option("hostname"), r.server.Name), cmp.Or(r.option("port"), r.server.Port)
+	return r
+}
+
+// destination returns the last arguments of ssh. The account may be "".
+func (r route) destination(account string) []string {
+	args := configArguments()
+	if account != "" {
+		args = append(args, "-l", account)
+	}
+	if r.asked.HasPort {
+		args = append(args, "-p", r.asked.Port)
+	}
+	return append(args, "--", r.asked.Name)
+}
+
+// inMovedHome returns those of some files that exist, if HOME is not the folder of the account. ssh ignores HOME.
+func inMovedHome(files ...string) (found []string) {
+	if me, err := user.Current(); err == nil && me.HomeDir == os.Getenv("HOME") {
+		return nil
+	}
+	for _, file := range files {
+		if _, err := os.Stat(home(file)); err == nil {
+			found = append(found, home(file))
+		}
+	}
+	return found
+}
+
+// configArguments returns the arguments with which ssh reads the configuration in HOME.
+func configArguments() []string {
+	if files := inMovedHome(userConfig); files != nil {
+		return []string{"-F", files[0]}
+	}
+	return nil
+}
+
+// proxyCommand returns the program whose streams lead to the server (ssh_config(5), ProxyJump, ProxyCommand, TOKENS).
+func (r route) proxyCommand(account string) []string {
+	if command := r.option("proxycommand"); command != "" {
+		tokens := strings.NewReplacer(
+			"%%", "%", "%h", r.server.Name, "%p", r.server.Port, "%r", account, "%n", r.asked.Name)
+		return []string{"/bin/sh", "-c", "exec " + tokens.Replace(command)}
+	}
+	args := slices.Concat([]string{"ssh", "-o", "BatchMode=yes", "-W", r.server.Address()}, configArguments())
+	last := r.option("proxyjump")
+	if at := strings.LastIndexByte(last, ','); at >= 0 {
+		args, last = append(args, "-J", last[:at]), last[at+1:]
+	}
+	if name, bracketed := strings.CutPrefix(last, "["); bracketed && strings.Count(name, ":") < 2 {
+		last = strings.Replace(name, "]", "", 1) // ssh -G prints IPv4 addresses so too
+	}
+	return append(args, "--", "ssh://"+strings.TrimPrefix(last, "ssh://"))
+}
+
+// open connects to the server. closed ends the connection, and returns what a proxy has complained of.
+func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, closed func() string, err error) {
+	if !r.proxied() {
+		conn, err = (&net.Dialer{}).DialContext(ctx, "tcp", r.server.Address())
+		return conn, func() string { _ = conn.Close(); return "" }, err
+	}
+	near, far := net.Pipe()
+	proxy, err := startChild("", agent, far, r.proxyCommand(account)...)
+	if err != nil {
+		return nil, nil, fmt.Errorf("start the proxy: %w", err)
+	}
+	go func() {
+		_, _ = io.Copy(proxy.input, far)
+		proxy.stop()
+	}()
+	go func() {
+		<-proxy.done
+		_ = far.Close()
+	}()
+	return near, func() string { _ = near.Close(); return proxy.stop() }, nil
+}
+
+// Routes returns properties with what the configuration of ssh says about the addresses and accounts of the hosts of a
+// target, for a manager that lacks this configuration.
+func Routes(ctx context.Context, properties map[string]string) map[string]string {
+	routes := map[string]string{}
+	s, _ := new(Handler).read(properties) // a wrong list has no hosts; Check reports it
+	me, _ := user.Current()
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	for i, r := range each(s.hosts, func(to host) route { return s.route(ctx, to) }) {
+		to, account := s.hosts[i], ""
+		if cmp.Or(to.User, s.user) == "" && r.server.User != "" {
+			account = r.server.User + "@"
+		}
+		ownAccount := me != nil && me.Username == r.server.User // it would differ for each user of the environment
+		if !r.given && (r.redirects(to) || account != "" && !ownAccount) {
+			routes[strings.TrimSuffix(keyRoute, "<host>")+to.ID()] = account + r.server.Address()
+		}
+	}
+	return routes
+}

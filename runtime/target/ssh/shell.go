@@ -1,0 +1,80 @@
+package ssh
+
+import (
+	"context"
+	"errors"
+	"io"
+
+	"golang.org/x/crypto/ssh"
+
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Terminal is the terminal of a user.
+type Terminal struct {
+	In       io.Reader
+	Out, Err io.Writer
+	// Size returns the size of the terminal in cells; nil when In, Out and Err are plain streams.
+	Size func() (width, height int)
+	// Resized receives a value when Size changes; nil for never.
+	Resized <-chan struct{}
+}
+
+// Shell runs a program on the host of a machine. It returns the exit code of the program.
+func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, command ...string) (exit int, err error) {
+	const op = "open a shell on"
+	s, r := h.read(spec.Properties)
+	if err := r.Err(op, spec.Key.Scope); err != nil {
+		return 0, err
+	}
+	on, _, err := h.locate(ctx, s, spec)
+	if err != nil {
+		return 0, failure(op, spec, err)
+	}
+	c, err := h.connect(ctx, s, on)
+	if err != nil {
+		return 0, failure(op, spec, err)
+	}
+	session, err := c.session(ctx)
+	if err != nil {
+		return 0, failure(op, spec, err)
+	}
+	defer session.Close()
+	defer context.AfterFunc(ctx, func() { _ = session.Close() })()
+	session.Stdout, session.Stderr = t.Out, t.Err
+	input, err := session.StdinPipe()
+	if err != nil {
+		return 0, failure(op, spec, err)
+	}
+	go func() { // ends with the input or the session, because a read from a terminal cannot be cancelled
+		_, _ = io.Copy(input, t.In)
+		_ = input.Close()
+	}()
+	if t.Size != nil {
+		width, height := t.Size()
+		if err := session.RequestPty("xterm-256color", height, width, ssh.TerminalModes{}); err != nil {
+			return 0, failure(op, spec, err)
+		}
+		ended := make(chan struct{})
+		defer close(ended)
+		go resize(session, t, ended)
+	}
+	err = session.Run(shellword.Remote(command...))
+	if code := (*ssh.ExitError)(nil); errors.As(err, &code) {
+		return code.ExitStatus(), nil
+	}
+	return 0, failure(op, spec, err)
+}
+
+func resize(session *ssh.Session, t Terminal, ended <-chan struct{}) {
+	for {
+		select {
+		case <-t.Resized:
+			width, height := t.Size()
+			_ = session.WindowChange(height, width) // the session may have ended
+		case <-ended:
+			return
+		}
+	}
+}

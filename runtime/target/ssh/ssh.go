@@ -1,0 +1,187 @@
+// Package ssh provides machines on hosts that exist already, over SSH.
+//
+// A host serves one machine at a time: a lease in the home folder of the account says which one. The handler copies the
+// agent to the host and starts it. All state is on the hosts, so any other process finds the machines again.
+package ssh
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/sys/daemon"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// Name is the value of the property "handler".
+const Name = "embedded"
+
+// The properties of the target.
+const (
+	keyHosts      = "embedded.ip"
+	keyLabels     = "embedded.labels"
+	keyHost       = "embedded.host"
+	keyHostOf     = "embedded.host.<machine>"
+	keyRoute      = "embedded.route.<host>"
+	keyAddress    = "embedded.address.<host>"
+	keyInstall    = "embedded.install"
+	keyAgent      = "embedded.agent"
+	keyAgentFor   = "embedded.agent.<processor>"
+	keyArgs       = "embedded.agent.args"
+	keyRecipes    = "embedded.recipes"
+	keyGrace      = "embedded.grace"
+	keyUser       = "scp.user"
+	keyIdentity   = "scp.keyfile"
+	keyKnownHosts = "scp.known.hosts.file"
+	keyAnyHost    = "scp.disable.host.validation"
+	keyHostKey    = "hostkey.<host>"
+	keyConfigDir  = "scp.agent.configdir"
+)
+
+// PasswordKey is the property with the password of sudo.
+const PasswordKey = "embedded.sudo.password"
+
+// BrokerPort is the port of the host's loopback address on which its agent reaches the broker, see Carry. Linux gives outgoing
+// connections ports from 32768 on (ip_local_port_range), which would be in the way.
+const BrokerPort = "28567"
+
+// Handler implements target.Handler. It only keeps connections between calls.
+type Handler struct {
+	*pool
+	// step is called before each command on a host. Tests end the operation there (TG-120).
+	step func(what string)
+}
+
+var _ target.Handler = (*Handler)(nil)
+
+// Options give a handler what its deployment knows. The functions may be nil, and are called concurrently.
+type Options struct {
+	// SSHAgent returns the socket of the SSH agent that the user had last; "" if it is not known.
+	SSHAgent func() string
+	// Planned returns the hosts that the last plan has chosen, by the scopes of machines, see Place.
+	Planned func() map[string]string
+	// Term is that of the manager of the deployment Domain.
+	Term   target.Term
+	Domain string
+}
+
+func (o Options) userAgent() string {
+	if o.SSHAgent == nil {
+		return ""
+	}
+	return o.SSHAgent()
+}
+
+func (o Options) plannedHosts() map[string]string {
+	if o.Planned == nil {
+		return nil
+	}
+	return o.Planned()
+}
+
+// New returns a handler.
+func New() *Handler { return NewWith(Options{}) }
+
+// NewWith returns a handler for a deployment.
+func NewWith(o Options) *Handler {
+	return &Handler{step: func(string) {}, pool: &pool{
+		Options: o, conns: map[string]*connection{}, accounts: map[string]string{}, scans: map[string]*scan{},
+		turns: map[string]*sync.Mutex{}, silent: map[string]bool{},
+	}}
+}
+
+// WithStep returns a handler with the same connections that calls step before each command on a host. Tests end an
+// operation there.
+func (h *Handler) WithStep(step func(what string)) *Handler {
+	return &Handler{pool: h.pool, step: step}
+}
+
+// Describe implements target.Handler (TG-110).
+func (h *Handler) Describe() target.Description {
+	about, _ := targetkeys.Find(Name)
+	d := target.Description{Handler: Name, Help: string(about.Does), Properties: []target.Property{target.Waits()}}
+	for _, k := range about.Keys {
+		d.Properties = append(d.Properties, target.Property{
+			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: string(k.Does), Required: k.Required,
+			Secret: k.Secret,
+		})
+	}
+	return d
+}
+
+// settings are the parsed properties.
+type settings struct {
+	hosts     []host
+	labels    []string
+	agent     string            // for the processor of this program
+	agents    map[string]string // for others, by the name of Go for the processor
+	args      []string
+	pretend   bool
+	grace     time.Duration
+	user      string
+	identity  string
+	known     []string
+	anyHost   bool
+	hostKeys  map[string]string // fingerprints by host
+	addresses map[string]string // that agents announce, by host
+	routes    map[string]string // by host, see Routes
+	host      string            // that an instance names
+	hostsOf   map[string]string // that the target names, by machine
+	password  string            // of sudo
+	foreign   bool              // the machine is an orphan of another deployment, so terms do not apply
+}
+
+// announced returns the address that the target gives to the agent of a host; "" if it gives none.
+func (s settings) announced(on host) string {
+	return strings.TrimSpace(cmp.Or(s.addresses[on.ID()], s.addresses[on.Name]))
+}
+
+// read parses the properties. The reader contains the errors.
+func (h *Handler) read(properties map[string]string) (settings, *target.Reader) {
+	r := target.Read(h.Describe(), properties)
+	s := settings{
+		labels: r.List(keyLabels), agent: r.Text(keyAgent), agents: r.Family(keyAgentFor), args: strings.Fields(r.Text(keyArgs)),
+		pretend: r.OneOf(keyRecipes, "run", "pretend") == "pretend", grace: r.Seconds(keyGrace), user: r.Text(keyUser),
+		identity: home(r.Text(keyIdentity)), anyHost: r.Bool(keyAnyHost), hostKeys: r.Family(keyHostKey),
+		addresses: r.Family(keyAddress), routes: r.Family(keyRoute), host: r.Text(keyHost),
+		hostsOf: r.Family(keyHostOf), password: r.Text(PasswordKey),
+	}
+	if strings.ContainsAny(s.password, "\r\n") {
+		r.Wrong(PasswordKey, "must be one line")
+	}
+	delete(s.agents, "args") // it looks like a processor
+	for key, text := range targetkeys.Refusals(Name, properties) {
+		r.Wrong(key, text)
+	}
+	s.hosts, _ = targetkeys.ParseHosts(r.Text(keyHosts)) // its error is among the refusals
+	_ = r.Bool(keyInstall)                               // only true is valid
+	for _, file := range r.List(keyKnownHosts) {
+		s.known = append(s.known, home(file))
+	}
+	_ = r.Text(keyConfigDir) // of the historical agent; ours has its settings beside it
+	return s, r
+}
+
+// home replaces ~ at the beginning of a path.
+func home(path string) string {
+	if rest, found := strings.CutPrefix(path, "~/"); found {
+		if dir, err := os.UserHomeDir(); err == nil {
+			return filepath.Join(dir, rest)
+		}
+	}
+	return daemon.Path(path)
+}
+
+// Check implements target.Handler (TG-110). It needs no network.
+func (h *Handler) Check(properties map[string]string) []target.Finding {
+	_, r := h.read(properties)
+	_, waits := target.LimitsOf(properties, target.DefaultLimits())
+	return append(append(r.Findings(), waits...), r.Unknown()...)
+}
+
+// Close closes the connections. Machines keep running.
+func (h *Handler) Close() { h.pool.close() }
