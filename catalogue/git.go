@@ -14,7 +14,6 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
 )
@@ -173,7 +172,7 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 			newer = append(newer, v)
 		}
 	}
-	sorting.SortFunc(newer, packages.Version.Compare)
+	slices.SortFunc(newer, packages.Version.Compare)
 	for _, v := range slices.Backward(newer) {
 		_, err := fetchGit(ctx, ref.At(v), dir)
 		if _, is := errors.AsType[otherVersion](err); !is {

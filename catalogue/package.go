@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing/fstest"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
@@ -188,6 +187,6 @@ func ServiceFacets(g *model.Graph, c *model.Component) []*model.Facet {
 		return nil
 	}
 	list := slices.DeleteFunc(g.FacetsOf(c), func(f *model.Facet) bool { return len(f.Exports) == 0 })
-	sorting.SortStableFunc(list, func(a, b *model.Facet) int { return len(g.SuperFacets(a)) - len(g.SuperFacets(b)) })
+	slices.SortStableFunc(list, func(a, b *model.Facet) int { return len(g.SuperFacets(a)) - len(g.SuperFacets(b)) })
 	return list
 }

@@ -7,12 +7,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/moby/moby/client"
-
-	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // Made is an image that Prepare created or that was loaded.
@@ -42,7 +41,7 @@ func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 			list = append(list, Made{Tag: tag, Packages: packages, Bytes: i.Size, Created: time.Unix(i.Created, 0).UTC()})
 		}
 	}
-	sorting.SortFunc(list, func(x, y Made) int { return strings.Compare(x.Tag, y.Tag) })
+	slices.SortFunc(list, func(x, y Made) int { return strings.Compare(x.Tag, y.Tag) })
 	return list, nil
 }
 

@@ -14,7 +14,6 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -89,7 +88,7 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 			v.Name, v.Labels[labelData], v.Labels[LabelApp], v.Labels[LabelScope], v.Labels[labelFolder], created,
 		})
 	}
-	sorting.SortFunc(list, func(x, y Volume) int {
+	slices.SortFunc(list, func(x, y Volume) int {
 		return cmp.Or(strings.Compare(x.App, y.App), strings.Compare(x.Deployment, y.Deployment), strings.Compare(x.Name, y.Name))
 	})
 	return list, nil

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing/fstest"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -83,7 +82,7 @@ func (f *files) ReadDir(dir string) ([]fs.DirEntry, error) {
 			list = append(list, e)
 		}
 	}
-	sorting.SortFunc(list, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	slices.SortFunc(list, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	return list, nil
 }
 

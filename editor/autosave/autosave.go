@@ -21,7 +21,6 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -196,7 +195,7 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 			problem = errors.Join(problem, s.Forget(d))
 		}
 	}
-	sorting.SortFunc(lost, func(a, b Draft) int { return b.When.Compare(a.When) })
+	slices.SortFunc(lost, func(a, b Draft) int { return b.When.Compare(a.When) })
 	return lost, problem
 }
 

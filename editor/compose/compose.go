@@ -18,7 +18,6 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -208,9 +207,9 @@ func (c *conversion) run() (*Application, error) {
 			c.noteForeign(c.lines.variable(name), name)
 		}
 	}
-	sorting.SortStableFunc(c.app.Notes, func(a, b Note) int { return strings.Compare(a.Service, b.Service) })
+	slices.SortStableFunc(c.app.Notes, func(a, b Note) int { return strings.Compare(a.Service, b.Service) })
 	c.write()
-	sorting.SortFunc(c.app.Files, func(a, b source.File) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(c.app.Files, func(a, b source.File) int { return strings.Compare(a.Name, b.Name) })
 	return c.app, nil
 }
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/image"
 )
 
@@ -83,7 +82,7 @@ func structures(v reflect.Value) (found []reflect.Value) {
 		}
 	case reflect.Map:
 		keys := v.MapKeys()
-		sorting.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
+		slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
 		for _, key := range keys {
 			found = append(found, structures(v.MapIndex(key))...)
 		}

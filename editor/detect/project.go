@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -210,7 +209,7 @@ func (p *Project) codeFiles() []string {
 		return p.code
 	}
 	names := slices.Clone(p.Files)
-	sorting.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
+	slices.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	p.code = []string{}
 	left := int64(bytesSearched)
 	for _, name := range names {

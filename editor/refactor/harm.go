@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -95,7 +94,7 @@ func possibleName(name string) bool {
 // ordered sorts edits by file, then by place. At the same place, insertions come before deletions.
 func ordered(edits []source.Edit) []source.Edit {
 	edits = slices.Clone(edits)
-	sorting.SortStableFunc(edits, func(a, b source.Edit) int {
+	slices.SortStableFunc(edits, func(a, b source.Edit) int {
 		x, y := a.Place, b.Place
 		return cmp.Or(strings.Compare(x.File, y.File), x.Span.Start-y.Span.Start, x.Span.End-y.Span.End)
 	})
@@ -120,7 +119,7 @@ func harms(r *load.Result, edits []source.Edit) bool {
 // worse compares each run of changed chunks before and after the edits.
 func worse(t *syntax.Tree, edits []source.Edit) bool {
 	edits = slices.Clone(edits)
-	sorting.SortStableFunc(edits, func(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start })
+	slices.SortStableFunc(edits, func(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start })
 	whole := t.Kind()
 	strange := whole == syntax.Undetermined
 	for rest := edits; len(rest) > 0; {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/probe"
 	recipes "github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
@@ -180,7 +179,7 @@ func (r *renamer) putBeside(dir string, e source.Edit) {
 }
 
 func sortEdits(edits []source.Edit) {
-	sorting.SortFunc(edits, func(a, b source.Edit) int {
+	slices.SortFunc(edits, func(a, b source.Edit) int {
 		return cmp.Or(strings.Compare(a.Place.File, b.Place.File), a.Place.Span.Start-b.Place.Span.Start)
 	})
 }

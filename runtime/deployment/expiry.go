@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -48,7 +47,7 @@ func (f Record) expiries() []time.Time {
 			all = append(all, at)
 		}
 	}
-	sorting.SortFunc(all, time.Time.Compare)
+	slices.SortFunc(all, time.Time.Compare)
 	return slices.Compact(all)
 }
 

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"net/url"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -36,7 +36,7 @@ func preferenceUses(dir string) (list []trust.Use) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: preferences.File})
 		}
 	}
-	sorting.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
+	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
 	return list
 }
 

@@ -16,7 +16,6 @@ import (
 	"unicode"
 
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/api"
@@ -225,7 +224,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 			list = append(list, f.each()...)
 		}
 	}
-	sorting.SortFunc(list, func(x, y Record) int {
+	slices.SortFunc(list, func(x, y Record) int {
 		return cmp.Or(strings.Compare(x.Name, y.Name), strings.Compare(x.Source, y.Source))
 	})
 	return list, damaged, nil

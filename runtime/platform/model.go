@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -135,7 +134,7 @@ func Uses(app *model.Application, targets []template.Target, find UseFinder) []t
 		}
 		list = append(list, find(properties, where)...)
 	}
-	sorting.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
+	slices.SortFunc(list, func(x, y trust.Use) int { return strings.Compare(x.String(), y.String()) })
 	return slices.Compact(list)
 }
 

@@ -16,7 +16,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -217,7 +216,7 @@ func (s *Store) List() []api.Token {
 			list[at].Sessions++
 		}
 	}
-	sorting.SortStableFunc(list, func(a, b api.Token) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(list, func(a, b api.Token) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 

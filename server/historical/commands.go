@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -144,7 +143,7 @@ func listRuns(c *call) error {
 		return err
 	}
 	criterion := c.query.Get("sortingCriteria")
-	sorting.SortStableFunc(list, func(x, y runForm) int {
+	slices.SortStableFunc(list, func(x, y runForm) int {
 		switch criterion {
 		case "application":
 			return cmp.Compare(x.Application, y.Application)

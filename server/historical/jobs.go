@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/cron"
 	"github.com/roboconf/workbench/model/job"
@@ -45,7 +44,7 @@ func (h *handler) jobs() (list []jobForm) {
 			}
 		}
 	}
-	sorting.SortStableFunc(list, func(x, y jobForm) int { return cmp.Compare(x.Name, y.Name) })
+	slices.SortStableFunc(list, func(x, y jobForm) int { return cmp.Compare(x.Name, y.Name) })
 	return list
 }
 

@@ -13,11 +13,11 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -77,7 +77,7 @@ func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 			}
 		}
 	}
-	sorting.SortStableFunc(list, func(a, b api.AuditRecord) int { return a.Time.Compare(b.Time) })
+	slices.SortStableFunc(list, func(a, b api.AuditRecord) int { return a.Time.Compare(b.Time) })
 	return list, nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -162,7 +161,7 @@ func summary(all []sample) []Line {
 		groups[key] = append(groups[key], s)
 	}
 	var lines []Line
-	for _, key := range sorting.SortedFunc(maps.Keys(groups), func(a, b about) int {
+	for _, key := range slices.SortedFunc(maps.Keys(groups), func(a, b about) int {
 		return cmp.Or(cmp.Compare(a.component, b.component), slices.Index(order, a.what)-slices.Index(order, b.what))
 	}) {
 		lines = append(lines, split(key.component, key.what, groups[key])...)

@@ -7,7 +7,6 @@ import (
 	"sort"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -96,7 +95,7 @@ func (h history) outages() (list []api.Outage) {
 			list = append(list, api.Outage{Path: st.Path, Lasts: api.Span(lasts)})
 		}
 	}
-	sorting.SortStableFunc(list, func(a, b api.Outage) int { return cmp.Compare(b.Lasts, a.Lasts) })
+	slices.SortStableFunc(list, func(a, b api.Outage) int { return cmp.Compare(b.Lasts, a.Lasts) })
 	return list
 }
 

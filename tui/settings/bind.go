@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // Wish is a setting that assigns a key to an action.
@@ -74,7 +72,7 @@ func Bind(actions []Action, wishes []Wish) (Keys, []Problem) {
 		delete(k.of(w), w.ID)
 		problems = append(problems, Problem{w.Line, text})
 	}
-	sorting.SortStableFunc(problems, func(a, b Problem) int { return a.Line - b.Line })
+	slices.SortStableFunc(problems, func(a, b Problem) int { return a.Line - b.Line })
 	return k, problems
 }
 

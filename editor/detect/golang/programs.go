@@ -15,7 +15,6 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/roboconf/workbench/editor/detect"
-	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // likelihood says how sure it is that a program serves HTTP.
@@ -91,7 +90,7 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 		}
 		programs = append(programs, found)
 	}
-	sorting.SortStableFunc(programs, func(a, b program) int { return cmp.Compare(b.rank(), a.rank()) })
+	slices.SortStableFunc(programs, func(a, b program) int { return cmp.Compare(b.rank(), a.rank()) })
 	return programs
 }
 

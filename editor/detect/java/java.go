@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/detect"
-	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // Language recognises the projects of Maven and Gradle. Maven wins if a project has both.
@@ -179,7 +178,7 @@ func chooseModule(p *detect.Project, all []module) module {
 		}
 		return rank
 	}
-	sorting.SortStableFunc(programs, func(a, b module) int { return rank(b) - rank(a) })
+	slices.SortStableFunc(programs, func(a, b module) int { return rank(b) - rank(a) })
 	if p.Start == "" && p.HasProcess() {
 		return programs[0]
 	}
@@ -216,7 +215,7 @@ func sources(p *detect.Project, dir string) (names []string) {
 			names = append(names, p.Files[at])
 		}
 	}
-	sorting.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
+	slices.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
 	return names[:min(len(names), mostSources)]
 }
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -110,7 +109,7 @@ func (s *Injector) EndAll(ctx context.Context) error {
 func (s *Injector) subjects() []subject {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return sorting.SortedFunc(maps.Keys(s.active), func(x, y subject) int {
+	return slices.SortedFunc(maps.Keys(s.active), func(x, y subject) int {
 		return cmp.Or(strings.Compare(x.app, y.app), strings.Compare(x.path+" "+x.what, y.path+" "+y.what))
 	})
 }

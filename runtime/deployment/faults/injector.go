@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/proxy"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
@@ -347,7 +346,7 @@ func (s *Injector) List(app string) []api.Fault {
 			list = append(list, a)
 		}
 	}
-	sorting.SortFunc(list, func(x, y api.Fault) int {
+	slices.SortFunc(list, func(x, y api.Fault) int {
 		return cmp.Or(x.Since.Compare(y.Since), strings.Compare(x.Fault, y.Fault))
 	})
 	return list

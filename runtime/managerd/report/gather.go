@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -158,7 +157,7 @@ func pairs(data map[string]string) []mustache.Tree {
 	for name, value := range data {
 		list = append(list, mustache.Tree{"name": name, "value": value})
 	}
-	sorting.SortFunc(list, func(x, y mustache.Tree) int {
+	slices.SortFunc(list, func(x, y mustache.Tree) int {
 		return strings.Compare(mustache.Show(x["name"]), mustache.Show(y["name"]))
 	})
 	return list

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
@@ -46,7 +45,7 @@ func (f folders) overlay(o *load.Overlay) ([]source, error) {
 		}
 		list = append(list, files...)
 	}
-	sorting.SortStableFunc(list, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
+	slices.SortStableFunc(list, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
 	return slices.CompactFunc(list, func(x, y source) bool { return x.Name == y.Name }), nil
 }
 

@@ -10,9 +10,9 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/measure"
@@ -99,14 +99,14 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 			return nil, fmt.Errorf("read the probes of %s: %w", c.Name, err)
 		}
 		if files = append(files, probes...); len(files) > 0 {
-			sorting.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
+			slices.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
 			if err := withinLimits(files); err != nil {
 				return nil, fmt.Errorf("read the recipe of %s: %w", c.Name, err)
 			}
 			list = append(list, recipeOf(c.Name, files))
 		}
 	}
-	sorting.SortFunc(list, func(x, y Recipe) int { return strings.Compare(x.Component, y.Component) })
+	slices.SortFunc(list, func(x, y Recipe) int { return strings.Compare(x.Component, y.Component) })
 	return list, nil
 }
 

@@ -17,7 +17,6 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -184,7 +183,7 @@ func (s *Store) All() []*Template {
 	for _, t := range s.all {
 		list = append(list, t)
 	}
-	sorting.SortFunc(list, func(x, y *Template) int {
+	slices.SortFunc(list, func(x, y *Template) int {
 		if c := strings.Compare(x.Name, y.Name); c != 0 {
 			return c
 		}

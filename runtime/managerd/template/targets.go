@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
@@ -82,7 +81,7 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 			list = append(list, t)
 		}
 	}
-	sorting.SortFunc(list, func(x, y Target) int { return strings.Compare(x.File, y.File) })
+	slices.SortFunc(list, func(x, y Target) int { return strings.Compare(x.File, y.File) })
 	return list, nil
 }
 

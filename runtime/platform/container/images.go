@@ -9,7 +9,6 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/secret"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -33,7 +32,7 @@ func imagesFor(app *model.Application, targets []template.Target, concerns func(
 			}
 		}
 	}
-	sorting.SortFunc(list, func(x, y docker.Image) int { return strings.Compare(x.Tag, y.Tag) })
+	slices.SortFunc(list, func(x, y docker.Image) int { return strings.Compare(x.Tag, y.Tag) })
 	return slices.CompactFunc(list, func(x, y docker.Image) bool { return x.Tag == y.Tag })
 }
 

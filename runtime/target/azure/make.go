@@ -7,13 +7,13 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -134,7 +134,7 @@ func (at site) publicKey() string {
 
 // keysOf returns the machines in a fixed order.
 func keysOf(all map[target.Key]*parts) []target.Key {
-	return sorting.SortedFunc(maps.Keys(all), func(a, b target.Key) int {
+	return slices.SortedFunc(maps.Keys(all), func(a, b target.Key) int {
 		return strings.Compare(a.String(), b.String())
 	})
 }

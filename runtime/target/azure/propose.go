@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -82,7 +81,7 @@ func (p *proposer) askLocation(ctx context.Context) error {
 	if err := p.get(ctx, "/subscriptions/"+p.subscription+"/locations", locationsVersion, &answer); err != nil {
 		return err
 	}
-	sorting.SortFunc(answer.Value, func(a, b location) int { // Recommended before Other
+	slices.SortFunc(answer.Value, func(a, b location) int { // Recommended before Other
 		return cmp.Or(cmp.Compare(b.Metadata.RegionCategory, a.Metadata.RegionCategory), cmp.Compare(a.Name, b.Name))
 	})
 	for _, l := range answer.Value {
@@ -158,7 +157,7 @@ func offeredSizes(sizes []size, quotas []quota) []size {
 			}
 		}
 	}
-	sorting.SortFunc(list, func(a, b size) int {
+	slices.SortFunc(list, func(a, b size) int {
 		return cmp.Or(cmp.Compare(rank[a.name], rank[b.name]), cmp.Compare(a.gib, b.gib),
 			cmp.Compare(a.cores, b.cores), cmp.Compare(a.name, b.name))
 	})

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
-
-	"github.com/roboconf/workbench/internal/sorting"
 )
 
 // flow describes connections of new machines.
@@ -41,7 +39,7 @@ type verdict struct {
 // last: they allow what is outbound or inside (Azure, "Network security groups").
 func judge(group *armnetwork.SecurityGroup, f flow) (v verdict) {
 	rules := rulesOf(group)
-	sorting.SortFunc(rules, func(a, b *armnetwork.SecurityRule) int {
+	slices.SortFunc(rules, func(a, b *armnetwork.SecurityRule) int {
 		return cmp.Compare(*a.Properties.Priority, *b.Properties.Priority)
 	})
 	rest := f.outbound || f.inside // whether what is left passes

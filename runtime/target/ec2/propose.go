@@ -15,7 +15,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -158,7 +157,7 @@ func (p *proposer) askSize(ctx context.Context) error {
 		family, _, _ := strings.Cut(s.name, ".")
 		return slices.Index(usualFamilies, family)
 	}
-	sorting.SortFunc(usual, func(a, b size) int {
+	slices.SortFunc(usual, func(a, b size) int {
 		return cmp.Or(rank(a)-rank(b), a.mib-b.mib, strings.Compare(a.name, b.name))
 	})
 	var choices []target.Choice
@@ -196,7 +195,7 @@ func (p *proposer) debianImages(ctx context.Context) ([]target.Choice, error) {
 	if err != nil {
 		return nil, err
 	}
-	sorting.SortFunc(out.Images, func(a, b types.Image) int {
+	slices.SortFunc(out.Images, func(a, b types.Image) int {
 		return strings.Compare(aws.ToString(b.CreationDate), aws.ToString(a.CreationDate))
 	})
 	var all []target.Choice
@@ -262,6 +261,6 @@ func (p *proposer) publicSubnets(ctx context.Context) ([]target.Choice, error) {
 			all = append(all, target.Choice{Value: *s.SubnetId, Detail: strings.Join(facts, ", ")})
 		}
 	}
-	sorting.SortFunc(all, func(a, b target.Choice) int { return strings.Compare(a.Detail, b.Detail) })
+	slices.SortFunc(all, func(a, b target.Choice) int { return strings.Compare(a.Detail, b.Detail) })
 	return all, nil
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
@@ -29,7 +28,7 @@ func readStorage(ctx context.Context, c *kubeapi.Client) (s *storage, err error)
 	if s.classes, err = visible[kubeapi.StorageClass](ctx, c); err == nil {
 		s.volumes, err = visible[kubeapi.PersistentVolume](ctx, c)
 	}
-	sorting.SortStableFunc(s.volumes, func(a, b kubeapi.PersistentVolume) int {
+	slices.SortStableFunc(s.volumes, func(a, b kubeapi.PersistentVolume) int {
 		return cmp.Compare(a.Spec.Capacity["storage"].Milli(), b.Spec.Capacity["storage"].Milli())
 	})
 	return s, err

@@ -16,7 +16,6 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -298,7 +297,7 @@ func (h *Handler) compare(ctx context.Context, spec target.Spec) (different []ta
 	}
 	detached, err := p.detached(ctx, s, spec.Key, server)
 	different = append(different, detached...)
-	sorting.SortFunc(different, func(a, b target.Difference) int { return strings.Compare(a.What, b.What) })
+	slices.SortFunc(different, func(a, b target.Difference) int { return strings.Compare(a.What, b.What) })
 	return different, err
 }
 

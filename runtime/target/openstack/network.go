@@ -14,7 +14,6 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/subnets"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -253,7 +252,7 @@ func (p *project) nameServers(ctx context.Context, s settings, pool string) ([]s
 		return s.nameServers, nil
 	}
 	all, err := p.subnets(ctx)
-	sorting.SortFunc(all, func(a, b subnets.Subnet) int {
+	slices.SortFunc(all, func(a, b subnets.Subnet) int {
 		return cmp.Or(order(a.NetworkID != pool, b.NetworkID != pool), strings.Compare(a.ID, b.ID))
 	})
 	for _, subnet := range all {

@@ -14,7 +14,6 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/flavors"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -127,7 +126,7 @@ func (p *proposer) machine(ctx context.Context) error {
 		return err
 	}
 	usualImage := func(f flavors.Flavor) images.Image { return debianFor(all, processorOfFlavor(f), p.project.id) }
-	sorting.SortStableFunc(sizes, func(a, b flavors.Flavor) int {
+	slices.SortStableFunc(sizes, func(a, b flavors.Flavor) int {
 		fits := func(f flavors.Flavor) bool { return f.RAM >= max(leastMemory, usualImage(f).MinRAMMegabytes) }
 		return cmp.Or(order(!fits(a), !fits(b)), order(usualImage(a).ID == "", usualImage(b).ID == ""),
 			cmp.Compare(a.RAM, b.RAM), cmp.Compare(a.VCPUs, b.VCPUs),
@@ -156,7 +155,7 @@ func (p *proposer) machine(ctx context.Context) error {
 func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.Image, usual images.Image) error {
 	processor := processorOfFlavor(size)
 	all = slices.DeleteFunc(slices.Clone(all), func(i images.Image) bool { return processorOf(i) != processor })
-	sorting.SortStableFunc(all, func(a, b images.Image) int {
+	slices.SortStableFunc(all, func(a, b images.Image) int {
 		return cmp.Or(order(a.ID != usual.ID, b.ID != usual.ID), order(!isDebian(a), !isDebian(b)))
 	})
 	var choices []target.Choice
@@ -195,11 +194,11 @@ func (p *proposer) network(ctx context.Context) error {
 	} else if err != nil {
 		pools = nil
 	}
-	sorting.SortStableFunc(pools, func(a, b resource) int { return order(!a.Default, !b.Default) })
+	slices.SortStableFunc(pools, func(a, b resource) int { return order(!a.Default, !b.Default) })
 	offered := pools
 	if len(pools) == 0 {
 		offered, _ = p.project.joinable(all)
-		sorting.SortStableFunc(offered, func(a, b resource) int { return order(!a.Shared, !b.Shared) })
+		slices.SortStableFunc(offered, func(a, b resource) int { return order(!a.Shared, !b.Shared) })
 	}
 	if len(offered) == 0 {
 		_, err := p.project.onlyNetwork(all, true)

@@ -15,7 +15,6 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/keypairs"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -107,7 +106,7 @@ func (p *project) find(ctx context.Context, spec target.Spec) ([]servers.Server,
 			ours = append(ours, *s)
 		}
 	}
-	sorting.SortFunc(ours, func(a, b servers.Server) int {
+	slices.SortFunc(ours, func(a, b servers.Server) int {
 		return cmp.Or(
 			order(isEnding(a), isEnding(b)),
 			order(a.ID != spec.ID, b.ID != spec.ID), a.Created.Compare(b.Created), strings.Compare(a.ID, b.ID),

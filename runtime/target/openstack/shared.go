@@ -15,7 +15,6 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -89,7 +88,7 @@ func (p *project) resources(ctx context.Context, collection string) (all []resou
 			}
 		}
 	}
-	sorting.SortFunc(all, func(a, b resource) int {
+	slices.SortFunc(all, func(a, b resource) int {
 		return cmp.Or(a.Created.Compare(b.Created.Time), strings.Compare(a.ID, b.ID))
 	})
 	return slices.DeleteFunc(all, func(r resource) bool { return collection != ofNetworks && !p.owns(r) }), nil
@@ -127,7 +126,7 @@ func (p *project) ensure(
 		}
 		return made[field], err
 	}
-	sorting.SortStableFunc(found, func(a, b resource) int { return order(!used(a), !used(b)) })
+	slices.SortStableFunc(found, func(a, b resource) int { return order(!used(a), !used(b)) })
 	for _, twin := range found[1:] {
 		if !used(twin) {
 			err = errors.Join(err, unlessUsed(p.delete(ctx, collection, twin.ID)))

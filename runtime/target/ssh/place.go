@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -84,7 +83,7 @@ type wish struct {
 func (s settings) wish(scope string) wish {
 	w := wish{scope: scope, need: "all hosts of " + keyHosts + " are named for other machines"}
 	hosts := slices.Clone(s.hosts) // those with labels stay free for the machines that need them
-	sorting.SortStableFunc(hosts, func(a, b host) int { return len(a.Labels) - len(b.Labels) })
+	slices.SortStableFunc(hosts, func(a, b host) int { return len(a.Labels) - len(b.Labels) })
 	for _, on := range hosts {
 		if s.fits(on, scope) {
 			w.hosts = append(w.hosts, on.ID())
@@ -126,7 +125,7 @@ func (p Placement) availability(f found, scope string) availability {
 
 // choose gives each machine the best host that is left. Machines with few possible hosts choose first.
 func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[string]Choice, shortages []string) {
-	sorting.SortStableFunc(wishes, func(a, b wish) int { return len(a.hosts) - len(b.hosts) })
+	slices.SortStableFunc(wishes, func(a, b wish) int { return len(a.hosts) - len(b.hosts) })
 	choices, promised := map[string]Choice{}, map[string]string{}
 	var without, wanted []string
 	for _, w := range wishes {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -36,7 +35,7 @@ func (c *client) choices(ctx context.Context, folder ref, kinds ...string) (list
 			list = append(list, target.Choice{Value: name})
 		}
 	}
-	sorting.SortFunc(list, func(a, b target.Choice) int { return strings.Compare(a.Value, b.Value) })
+	slices.SortFunc(list, func(a, b target.Choice) int { return strings.Compare(a.Value, b.Value) })
 	return list, err
 }
 
@@ -81,7 +80,7 @@ func (c *client) originals(ctx context.Context, datacenter string) (list []origi
 			cpus:   o.values[propCPUs].asInt(), memory: o.values[propMemory].asInt(),
 		})
 	}
-	sorting.SortFunc(list, func(a, b original) int {
+	slices.SortFunc(list, func(a, b original) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), strings.Compare(a.path, b.path))
 	})
 	return list, err

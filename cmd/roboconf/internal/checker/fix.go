@@ -16,7 +16,6 @@ import (
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -327,7 +326,7 @@ func (m *fixer) report() error {
 
 // byFile returns the fixed codes of each file, such as "2 X_TRAILING_BLANKS, 1 X_TRAILING_COMMA".
 func (m *fixer) byFile() func(yield func(file, what string) bool) {
-	order := sorting.SortedFunc(maps.Keys(m.fixed), func(a, b fixedFinding) int {
+	order := slices.SortedFunc(maps.Keys(m.fixed), func(a, b fixedFinding) int {
 		return cmp.Or(cmp.Compare(a.file, b.file), diag.CompareCodes(a.code, b.code))
 	})
 	return func(yield func(file, what string) bool) {

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model"
 )
 
@@ -63,7 +62,7 @@ func component(g *model.Graph, c *model.Component) Component {
 	for _, i := range g.Imports(c) {
 		v.Imports = append(v.Imports, Import{i.Full(), i.Optional, i.External})
 	}
-	sorting.SortStableFunc(v.Imports, func(a, b Import) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(v.Imports, func(a, b Import) int { return cmp.Compare(a.Name, b.Name) })
 	for _, child := range g.Children(c) {
 		v.Children = append(v.Children, child.Name)
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -35,7 +34,7 @@ func findings(all []checker.Result, byCode bool) (list []finding) {
 		}
 	}
 	if byCode {
-		sorting.SortStableFunc(list, func(a, b finding) int { return diag.CompareCodes(a.Code, b.Code) })
+		slices.SortStableFunc(list, func(a, b finding) int { return diag.CompareCodes(a.Code, b.Code) })
 	}
 	return list
 }
@@ -73,7 +72,7 @@ func foldAlike(list []finding) (shown []finding, folded []*fold) {
 		byCode[f.Code].count++
 		byCode[f.Code].files[f.where()] = true
 	}
-	sorting.SortFunc(folded, func(a, b *fold) int { return diag.CompareCodes(a.code, b.code) })
+	slices.SortFunc(folded, func(a, b *fold) int { return diag.CompareCodes(a.code, b.code) })
 	return shown, folded
 }
 
@@ -127,7 +126,7 @@ func tallies(list []finding) (out []tally) {
 			out[i].fixable++
 		}
 	}
-	sorting.SortFunc(out, func(a, b tally) int {
+	slices.SortFunc(out, func(a, b tally) int {
 		return cmp.Or(cmp.Compare(a.level, b.level), diag.CompareCodes(a.code, b.code))
 	})
 	return out

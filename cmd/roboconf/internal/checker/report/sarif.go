@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
-	"github.com/roboconf/workbench/internal/sorting"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -76,7 +75,7 @@ func (w *sarifWriter) rules(all []checker.Result) []sarifRule {
 			codes = append(codes, p.Code)
 		}
 	}
-	sorting.SortFunc(codes, diag.CompareCodes)
+	slices.SortFunc(codes, diag.CompareCodes)
 	rules := []sarifRule{}
 	for _, code := range slices.Compact(codes) {
 		w.index[code] = len(rules)
