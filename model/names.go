@@ -94,3 +94,9 @@ func FreeName(wish string, taken func(name string) bool) string {
 
 // Parent returns the path of the parent of an instance; "" for a root instance.
 func Parent(path string) string { return path[:max(0, strings.LastIndexByte(path, '/'))] }
+
+// Within reports whether a path is that of an ancestor, or one below it.
+func Within(path, ancestor string) bool {
+	rest, ok := strings.CutPrefix(path, ancestor)
+	return ok && (rest == "" || rest[0] == '/')
+}

@@ -175,7 +175,7 @@ func (w *World) recordRemoval(a *action, path string) {
 	w.recordAbandonedVolumes(a, path)
 	if c := w.audit.last[path]; list == nil && c.up { // it was not deployed, so it is gone already
 		for _, c := range c.by.changes {
-			if c.up && within(c.path, path) {
+			if c.up && model.Within(c.path, path) {
 				c.by, c.at, c.up = a, w.now, false
 				a.changes, w.audit.last[c.path] = append(a.changes, c), c
 			}
@@ -244,10 +244,4 @@ func (w *World) braked() (names []string) {
 		}
 	}
 	return names
-}
-
-// within reports whether a path is another one, or below it.
-func within(path, above string) bool {
-	rest, is := strings.CutPrefix(path, above)
-	return is && (rest == "" || rest[0] == '/')
 }

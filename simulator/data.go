@@ -115,7 +115,7 @@ func (w *World) replicated(i *property.Instance, machine string) bool {
 	own := func(imp model.Import) bool { return rollout.Is(w.graph, component, imp.Prefix) }
 	imports := func(c *model.Component) bool { return slices.ContainsFunc(c.Imports, own) }
 	peer := func(o *property.Instance) bool {
-		return o.Declared.Component == component && !within(o.Path, machine) && w.hasData(o)
+		return o.Declared.Component == component && !model.Within(o.Path, machine) && w.hasData(o)
 	}
 	c := w.graph.Component(component)
 	return c != nil && slices.ContainsFunc(w.graph.Supers(c), imports) && slices.ContainsFunc(w.truth.order, peer)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/simulator/property"
 )
@@ -21,7 +22,7 @@ type growth struct {
 }
 
 func (g *growth) add(a *action, path string, now time.Duration) {
-	if slices.ContainsFunc(g.present, func(above string) bool { return within(path, above) }) {
+	if slices.ContainsFunc(g.present, func(above string) bool { return model.Within(path, above) }) {
 		return
 	}
 	if g.present = append(g.present, path); len(g.present) > g.peak {

@@ -34,7 +34,7 @@ func needed(app *model.Application, at string, top *model.Instance) bool {
 	g := app.Graph
 	var imports []model.Import
 	for other, i := range model.Walk(app.Instances) {
-		if !within(other, at) && !model.IsStandIn(i) {
+		if !model.Within(other, at) && !model.IsStandIn(i) {
 			imports = append(imports, g.Imports(g.Component(i.Component))...)
 		}
 	}
@@ -47,14 +47,12 @@ func needed(app *model.Application, at string, top *model.Instance) bool {
 	return false
 }
 
-func within(path, above string) bool { return path == above || strings.HasPrefix(path, above+"/") }
-
 // dropJobs removes the scheduled jobs whose command names an absent instance, such as a nightly backup, because they
 // would fail each time. It returns their files.
 func dropJobs(app *model.Application, absent []string) (files []string) {
 	failing := map[string]bool{}
 	names := func(p command.Part) bool {
-		return slices.ContainsFunc(absent, func(top string) bool { return within(p.Text, top) })
+		return slices.ContainsFunc(absent, func(top string) bool { return model.Within(p.Text, top) })
 	}
 	for _, s := range app.Scripts {
 		if slices.ContainsFunc(instructions(s), func(in *command.Instruction) bool {

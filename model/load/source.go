@@ -115,7 +115,7 @@ func (r *Result) Stored() func(name string, folder bool) bool {
 	return func(name string, folder bool) bool {
 		top, rest, _ := strings.Cut(name, "/")
 		inPlain := func(dir string) bool {
-			return dir == "." && !OutsideSource(top) || within(name, dir) || within(dir, name)
+			return dir == "." && !OutsideSource(top) || model.Within(name, dir) || model.Within(dir, name)
 		}
 		switch {
 		case top == StoredSources: // it is copied by its index
@@ -131,18 +131,12 @@ func (r *Result) Stored() func(name string, folder bool) bool {
 	}
 }
 
-// within reports whether a name is a folder, or below it.
-func within(name, dir string) bool {
-	rest, ok := strings.CutPrefix(name, dir)
-	return ok && (rest == "" || rest[0] == '/')
-}
-
 // ofProject returns a function that reports whether a file is in a source that git sees, and so is none of the model.
 func (l *loader) ofProject() func(name string) bool {
 	git := l.projects()
 	return func(name string) bool {
 		name = l.inModel(name)
-		return slices.ContainsFunc(git, func(dir string) bool { return dir == "." && !l.Owns(name) || within(name, dir) })
+		return slices.ContainsFunc(git, func(dir string) bool { return dir == "." && !l.Owns(name) || model.Within(name, dir) })
 	}
 }
 

@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -140,7 +141,7 @@ func (a *Agent) mayRespawn(i int32) bool {
 		a.insts[in.parent].state != lifecycle.DeployedStarted || a.missing(i) != "" {
 		return false
 	}
-	if a.running.id != 0 && within(in.path, a.insts[a.running.inst].path) {
+	if a.running.id != 0 && model.Within(in.path, a.insts[a.running.inst].path) {
 		return false
 	}
 	for _, s := range a.work {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -81,7 +82,7 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 			return byStop
 		}
 	case *message.InstanceDrain: // its stop is only sent after the answer
-		if !b.Undo && (r.op == lifecycle.Start || r.op == lifecycle.Update) && within(in.path, b.Path) {
+		if !b.Undo && (r.op == lifecycle.Start || r.op == lifecycle.Update) && model.Within(in.path, b.Path) {
 			return byStop
 		}
 	case *message.ProbesSet:
@@ -110,7 +111,7 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 func (a *Agent) stopsRecipe(m *message.Envelope, b *message.InstanceRequest) bool {
 	r := &a.running
 	top, known := a.paths[b.Path]
-	if !known || a.insts[top].parent < 0 || !b.Status.Requestable() || !within(a.insts[r.inst].path, b.Path) {
+	if !known || a.insts[top].parent < 0 || !b.Status.Requestable() || !model.Within(a.insts[r.inst].path, b.Path) {
 		return false
 	}
 	if a.current != nil {
@@ -125,12 +126,6 @@ func (a *Agent) stopsRecipe(m *message.Envelope, b *message.InstanceRequest) boo
 	current := a.currentRequest(r.inst)
 	deploys := r.op <= lifecycle.Deploy && current != nil && current.Status == lifecycle.DeployedStopped
 	return !deploys && (top == r.inst || a.insts[top].state != lifecycle.DeployedStopped)
-}
-
-// within reports whether a path is top or below it.
-func within(path, top string) bool {
-	rest, ok := strings.CutPrefix(path, top)
-	return ok && (rest == "" || rest[0] == '/')
 }
 
 // otherVersion reports whether a request has another version than the one that the running recipe belongs to.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
@@ -133,7 +134,7 @@ func (m *Manager) protects(a *app, r *reaction.Rule, path string) (reason string
 func (a *app) healthBeside(path, component string, now time.Time) (healthy, broken int) {
 	for i := range int32(len(a.nodes)) {
 		switch n := &a.nodes[i]; {
-		case !n.used || n.decl.Component != component || within(n.path, path):
+		case !n.used || n.decl.Component != component || model.Within(n.path, path):
 		case a.healthy(i, now):
 			healthy++
 		case n.shouldRun() && !a.leaving(i):

@@ -138,13 +138,13 @@ func (a *app) hasDatabases(job int32, s success) bool {
 func (a *app) loseDatabases(top string, removed bool) {
 	gone := func(path string) bool {
 		i, there := a.paths[path]
-		return !there || within(path, top) || a.nodes[i].state == lifecycle.NotDeployed
+		return !there || model.Within(path, top) || a.nodes[i].state == lifecycle.NotDeployed
 	}
 	for _, path := range sortedKeys(a.successes) {
 		s := a.successes[path]
-		s.databases, s.diskLost = slices.Clone(s.databases), s.diskLost || within(path, top)
+		s.databases, s.diskLost = slices.Clone(s.databases), s.diskLost || model.Within(path, top)
 		for k, d := range s.databases {
-			if within(d.path, top) && (removed || !d.durable) {
+			if model.Within(d.path, top) && (removed || !d.durable) {
 				s.databases[k].lost, s.runs = true, nil
 			}
 			if decl := a.find(d.path); !removed && gone(path) && gone(d.path) && decl != nil && !model.IsStandIn(decl) {

@@ -135,7 +135,7 @@ func (m *Manager) appendImporters(
 		n := &a.nodes[i]
 		uses := n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping && m.settings.barriers
 		if n.used && uses && slices.Contains(components, n.decl.Component) &&
-			a.reachable(n.host) && (except == "" || !within(n.path, except)) {
+			a.reachable(n.host) && (except == "" || !model.Within(n.path, except)) {
 			list = append(list, appNode{a, int32(i)})
 		}
 	}
@@ -145,11 +145,6 @@ func (m *Manager) appendImporters(
 // reachable reports whether a machine has an agent that is not known to be silent.
 func (a *app) reachable(k int32) bool {
 	return a.hosts[k].model != "" && a.nodes[a.hosts[k].node].state == lifecycle.DeployedStarted
-}
-
-// within reports whether a path is another one, or below it.
-func within(path, above string) bool {
-	return strings.HasPrefix(path, above) && (len(path) == len(above) || path[len(above)] == '/')
 }
 
 // askAhead sends a message of the manager's own, ahead of those that wait. No client hears of its result.
@@ -423,7 +418,7 @@ func (m *Manager) extendDrain(a *app, k int32) {
 // draining returns the importers that the stop of an instance waits for.
 func (m *Manager) draining(a *app, i int32) []string {
 	d := a.hostOf(i).drain
-	if d == nil || d.phase != updating || !within(a.nodes[i].path, d.path) || !running(a.nodes[i].state) {
+	if d == nil || d.phase != updating || !model.Within(a.nodes[i].path, d.path) || !running(a.nodes[i].state) {
 		return nil
 	}
 	return m.unansweredOf(d.checks)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -102,12 +103,12 @@ func (a *app) repaired() bool {
 
 // OtherRepair ignores repairs below the instance, because they cannot end while it is broken.
 func (w world) OtherRepair(path string, queued bool) (other string, begun time.Time) {
-	if last := w.a.auto.repair; last.path != "" && !within(last.path, path) && !w.a.repaired() {
+	if last := w.a.auto.repair; last.path != "" && !model.Within(last.path, path) && !w.a.repaired() {
 		other, begun = last.path, last.begun
 	}
 	for k := range w.a.auto.runs {
 		r := &w.a.auto.runs[k]
-		if of := r.given["EVENT_INSTANCE"]; queued && r.command == rule.Repair && !within(of, path) && r.fired.After(begun) {
+		if of := r.given["EVENT_INSTANCE"]; queued && r.command == rule.Repair && !model.Within(of, path) && r.fired.After(begun) {
 			other, begun = of, r.fired
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -246,7 +247,7 @@ func (m *Manager) revokeStop(a *app, k int32) {
 	h := &a.hosts[k]
 	corr, top := h.waiting[0].corr, h.drain.path
 	h.waiting = slices.DeleteFunc(slices.Clone(h.waiting), func(w waiting) bool {
-		return w.corr == corr && w.asks() && within(w.about(), top)
+		return w.corr == corr && w.asks() && model.Within(w.about(), top)
 	})
 	m.undoDrain(a, k)
 }
@@ -403,7 +404,7 @@ func (a *app) noteResult(corr string, b *message.RequestResult) {
 		return
 	}
 	for k := range r.open {
-		if o := &r.open[k]; o.failure == "" && o.path != "" && within(b.Path, o.path) {
+		if o := &r.open[k]; o.failure == "" && o.path != "" && model.Within(b.Path, o.path) {
 			o.failure = b.Reason
 		}
 	}

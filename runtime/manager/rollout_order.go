@@ -245,7 +245,7 @@ func copiesOf(op Op, follows map[string][]string) (ops []Op) {
 		var tops []string
 		for _, leader := range slices.Sorted(maps.Keys(follows)) { // parents come first
 			for _, path := range follows[leader] {
-				if within(leader, op.Path) && !slices.ContainsFunc(tops, func(top string) bool { return within(path, top) }) {
+				if model.Within(leader, op.Path) && !slices.ContainsFunc(tops, func(top string) bool { return model.Within(path, top) }) {
 					ops, tops = append(ops, Restart{Path: path}), append(tops, path)
 				}
 			}

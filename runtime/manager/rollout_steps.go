@@ -221,7 +221,7 @@ func (m *Manager) closeSteps(a *app) (first progress) {
 	quick := r.order != nil && len(r.open) > largeBatch && m.cause != nil
 	for k := 0; k < len(r.open); k++ {
 		o := &r.open[k]
-		if o.failed || quick && first.waits != "" && !within(o.path, m.cause.From.Scope) {
+		if o.failed || quick && first.waits != "" && !model.Within(o.path, m.cause.From.Scope) {
 			continue
 		}
 		now := m.progressOf(a, o)
@@ -323,7 +323,7 @@ func (m *Manager) progressOfImporters(a *app, o *openStep, top int32) progress {
 	if _, reloads := a.rollout.steps[o.number-1].Op.(Reload); !reloads {
 		o.checks, waits = m.awaitSubtree(a, top, o.checks)
 	}
-	if i, own := a.paths[waits]; own && within(waits, o.path) {
+	if i, own := a.paths[waits]; own && model.Within(waits, o.path) {
 		return m.waitsFor(a, i, "publishes its exports")
 	} else if waits != "" {
 		return m.waitsForImporter(o, waits+" takes "+o.path+" back")

@@ -198,7 +198,7 @@ func (m *Manager) awaitOthers(a *app, op Op) progress {
 		if n.turn != nil {
 			return progress{waits: n.path + " restarts with changed imports"}
 		}
-		if !within(n.path, path) {
+		if !model.Within(n.path, path) {
 			others = append(others, int32(i))
 		}
 	}

@@ -179,12 +179,12 @@ func (a *app) othersInService(leaving int32) (list []int32) {
 // isDrained reports whether an instance is being drained, or its stop was sent.
 func (a *app) isDrained(i int32) bool {
 	n := &a.nodes[i]
-	if d := a.hostOf(i).drain; d != nil && within(n.path, d.path) {
+	if d := a.hostOf(i).drain; d != nil && model.Within(n.path, d.path) {
 		return true
 	}
 	return slices.ContainsFunc(a.askedOf(n.host), func(id string) bool {
 		r, is := a.asked[id].body.(*message.InstanceRequest)
-		return is && r.Status != lifecycle.DeployedStarted && within(n.path, r.Path)
+		return is && r.Status != lifecycle.DeployedStarted && model.Within(n.path, r.Path)
 	})
 }
 

@@ -164,7 +164,7 @@ func (m *maker) startJobs() {
 		after := slices.Clone(m.before)
 		for k := range m.steps {
 			s := &m.steps[k]
-			concerns := func(e exporter) bool { return s.Path != "" && within(e.path, s.Path) }
+			concerns := func(e exporter) bool { return s.Path != "" && model.Within(e.path, s.Path) }
 			switch {
 			case s.Kind == Remove && slices.ContainsFunc(r.from, concerns):
 				after = append(after, s.Number)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -246,7 +247,7 @@ func (w *writer) restartUnits(g *group, units []*unit) {
 
 func (w *writer) removeUnits(g *group, units []*unit) {
 	for k, first := range units[0].gone {
-		at := max(0, slices.IndexFunc(units[0].before, func(p part) bool { return within(p.path, first.path) }))
+		at := max(0, slices.IndexFunc(units[0].before, func(p part) bool { return model.Within(p.path, first.path) }))
 		w.batch(func() {
 			for _, u := range units {
 				w.undeploy(u.gone[k])

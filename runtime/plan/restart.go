@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -249,7 +248,7 @@ func differing(before, after []model.Variable) []string {
 
 // covers reports whether the restart of the instance at top stops the one at path.
 func (m *maker) covers(top, path string) bool {
-	return within(path, top) && m.machineOf(path) == m.machineOf(top)
+	return model.Within(path, top) && m.machineOf(path) == m.machineOf(top)
 }
 
 // restarted reports whether a restart stops the instance at a path.
@@ -261,9 +260,6 @@ func (m *maker) restarted(path string) bool {
 	}
 	return false
 }
-
-// within reports whether a path is another one, or below it.
-func within(path, above string) bool { return path == above || strings.HasPrefix(path, above+"/") }
 
 func (m *maker) upgradeStep(r restart) Step {
 	s := Step{

@@ -204,7 +204,7 @@ func (f unitFinder) removal(g gone, u *unit) {
 		return
 	}
 	used := func(r rerun) bool {
-		return slices.ContainsFunc(r.from, func(e exporter) bool { return within(e.path, g.path) })
+		return slices.ContainsFunc(r.from, func(e exporter) bool { return model.Within(e.path, g.path) })
 	}
 	wider := f.widened(f.bridge, g)
 	first := wider == nil || slices.ContainsFunc(f.reruns, used) || f.blocksReplacement(g) ||

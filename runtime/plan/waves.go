@@ -114,7 +114,7 @@ type turn struct {
 // follows reports whether a turn imports from another one, or stands on it.
 func (t *turn) follows(other *turn) bool {
 	return uses(t.imported, other.exported) || t.added != nil &&
-		slices.ContainsFunc(other.restarts, func(r restart) bool { return within(t.added.parent, r.path) })
+		slices.ContainsFunc(other.restarts, func(r restart) bool { return model.Within(t.added.parent, r.path) })
 }
 
 // turns returns the restarts by component. It moves the new instances that follow them to that list, because they may

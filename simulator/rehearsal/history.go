@@ -89,7 +89,7 @@ func (h history) outages() (list []api.Outage) {
 		lasts, stops := sum[st.Path]
 		switch last := len(list) - 1; {
 		case !stops:
-		case last >= 0 && within(st.Path, list[last].Path):
+		case last >= 0 && model.Within(st.Path, list[last].Path):
 			list[last].Lasts = max(list[last].Lasts, api.Span(lasts))
 		default:
 			list = append(list, api.Outage{Path: st.Path, Lasts: api.Span(lasts)})

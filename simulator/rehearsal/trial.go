@@ -2,7 +2,6 @@ package rehearsal
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model"
@@ -83,7 +82,7 @@ func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
 		p, rank := c.now[st.Path], 1
 		needs := func(l rollout.Line) bool { return l.Kind == rollout.AtLeast && c.concerns(&l, p.Component) }
 		for _, good := range []bool{
-			slices.ContainsFunc(r.scene.Plan.Invariants, needs), c.changing[p.Component], !within(s.Path, p.Machine),
+			slices.ContainsFunc(r.scene.Plan.Invariants, needs), c.changing[p.Component], !model.Within(s.Path, p.Machine),
 		} {
 			if rank *= 2; good {
 				rank++
@@ -217,7 +216,7 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 // machinesOf returns the machines at a path, above it and below it.
 func (x *execution) machinesOf(path string) (machines []string) {
 	for _, st := range x.Statuses() {
-		if st.Machine && (within(st.Path, path) || within(path, st.Path)) {
+		if st.Machine && (model.Within(st.Path, path) || model.Within(path, st.Path)) {
 			machines = append(machines, st.Path)
 		}
 	}
@@ -228,16 +227,10 @@ func (x *execution) machinesOf(path string) (machines []string) {
 func (x *execution) awaitRecipe(path string, most time.Duration) {
 	var software []string
 	for _, st := range x.Statuses() {
-		if !st.Machine && within(st.Path, path) {
+		if !st.Machine && model.Within(st.Path, path) {
 			software = append(software, st.Path)
 		}
 	}
 	busy := func(path string) bool { return x.Status(path).State.Transitive() }
 	x.runFor(most, func() bool { return slices.ContainsFunc(software, busy) })
-}
-
-// within reports whether a path is another one, or below it.
-func within(path, above string) bool {
-	rest, is := strings.CutPrefix(path, above)
-	return is && (rest == "" || rest[0] == '/')
 }
