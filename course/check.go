@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -45,7 +46,7 @@ func Forms() []Form {
 				words = append(words, w)
 			}
 		}
-		out = append(out, Form{f.pattern, f.means.In(diag.English, words...)})
+		out = append(out, Form{f.pattern, locale.In(diag.English, f.means, words...)})
 	}
 	return out
 }
@@ -215,14 +216,14 @@ func (c Check) In(lang diag.Language) string {
 	for i, hole := range slices.DeleteFunc(strings.Fields(c.form.pattern), func(w string) bool { return !isHole(w) }) {
 		word := c.args[i]
 		if s, err := stateOf(word); hole == "STATE" && err == nil {
-			word = i18n.Say(lang, s.Word())
+			word = locale.Say(lang, s.Word())
 		}
 		if hole == "FAULT" {
-			word = i18n.Say(lang, word)
+			word = locale.Say(lang, word)
 		}
 		args = append(args, word)
 	}
-	return c.form.means.In(lang, args...)
+	return locale.In(lang, c.form.means, args...)
 }
 
 // Running reports whether the check needs a run.

@@ -119,12 +119,12 @@ func (h *Handler) engine(ctx context.Context, endpoint string) (*Engine, error) 
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	about, _ := targetkeys.Find(Name)
-	d := target.Description{Handler: Name, Help: string(about.Does), Nested: true, Properties: []target.Property{target.Waits()}}
+	d := target.Description{Handler: Name, Help: about.Does.String(), Nested: true, Properties: []target.Property{target.Waits()}}
 	for _, k := range about.Keys {
 		if k.Name == targetkeys.VolumeSize.Name { // a model has it for clouds; volumes of an engine have no size
 			continue
 		}
-		d.Properties = append(d.Properties, target.Property{Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: string(k.Does)})
+		d.Properties = append(d.Properties, target.Property{Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String()})
 	}
 	return d
 }

@@ -68,7 +68,7 @@ func TestATokenChangesNoSettings(t *testing.T) {
 			files := d.upload(d.checkout(fixture.Files{c.file: c.text}))
 			for _, token := range tokens {
 				for _, request := range []string{"GET /v1/plan?files=" + files, withFiles("POST /v1/apply", files)} {
-					if e := d.refused(403, "forbidden", request, token); !strings.Contains(e.Message, c.named) {
+					if e := d.refused(403, "forbidden", request, token); !strings.Contains(e.Error(), c.named) {
 						t.Errorf("%q does not name %s", e.Message, c.named)
 					}
 				}

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -146,7 +147,11 @@ func (s *response) write(status int, value any) error {
 	if part, raw := value.(api.Bytes); raw {
 		return s.writeBytes(status, s.media, part)
 	}
-	text, err := json.Marshal(value)
+	marshal := json.Marshal
+	if api.ReadCaller(s.req.Header).Texts {
+		marshal = i18n.Marshal
+	}
+	text, err := marshal(value)
 	if err != nil {
 		return fmt.Errorf("write the response: %w", err)
 	}

@@ -144,7 +144,7 @@ func TestALinkLogsInOnce(t *testing.T) {
 		if g := d.credential("GET /v1/session", session); g.Name != "ada@laptop" || g.Role != api.Author {
 			t.Errorf("the session is %+v", g)
 		}
-		if e := d.refused(401, "unauthorized", loggingIn(link.Secret)); !strings.Contains(e.Message, "used already") {
+		if e := d.refused(401, "unauthorized", loggingIn(link.Secret)); !strings.Contains(e.Error(), "used already") {
 			t.Error(e.Message)
 		}
 		d.ok("POST /v1/session/removal", session)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -220,7 +220,7 @@ func TestDisabledActionsTellWhy(t *testing.T) {
 
 // The sheet after the leader key shows each action by its whole name, and the palette finds it by that name.
 func TestOneNameForEachAction(t *testing.T) {
-	for _, say := range []func(string) string{func(s string) string { return s }, i18n.French().Say} {
+	for _, say := range []func(string) string{func(s string) string { return s }, locale.French().Say} {
 		d := opened(t)
 		for _, a := range d.m.sheet() {
 			name := overlay.Name(say(a.Title))

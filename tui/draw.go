@@ -9,8 +9,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/live"
@@ -424,7 +424,7 @@ func (m *Model) hints() []pane.Action {
 func (m *Model) paneHints() []pane.Action {
 	var main, letters []pane.Action
 	for _, a := range m.prefs.withKeys(m.panes[m.layout.focus].Actions()) {
-		a.Title = i18n.Lower(m.look.Say(a.Title))
+		a.Title = locale.Lower(m.look.Say(a.Title))
 		switch {
 		case a.Off != "" || a.Key == "":
 		case a.Main:

@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -33,7 +34,7 @@ func (rs *runs) chooseKind() {
 	for _, k := range setup.Kinds() {
 		key := strings.TrimLeft(k.Name, taken)[:1] // its first letter that is free
 		taken += key
-		title := k.Title.In(rs.cfg.Language)
+		title := locale.In(rs.cfg.Language, k.Title)
 		c.Options = append(c.Options, act("destination."+k.Name, key, title, "", func() { rs.fillIn(k) }))
 	}
 	rs.do(c)
@@ -52,7 +53,7 @@ type destinationForm struct {
 // fillIn opens the form for an environment of a kind.
 func (rs *runs) fillIn(k setup.Kind) {
 	f := &destinationForm{rs: rs, app: rs.cfg.Setup(rs.ws.Dir()), draft: setup.Draft{Kind: k}}
-	f.Form = overlay.NewForm(k.Title.In(rs.cfg.Language), "Add it and show the plan", "Reading the defaults...",
+	f.Form = overlay.NewForm(locale.In(rs.cfg.Language, k.Title), "Add it and show the plan", "Reading the defaults...",
 		overlay.FormActions{Retry: f.propose, Accept: f.write, Change: func(id, value string) {
 			f.answers[target.Topic(id)] = value
 			f.propose()

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -144,7 +144,7 @@ func TestPlansAreFrench(t *testing.T) {
 	english := regexp.MustCompile(`(^| )(` + words + `)( |$)`)
 	delete(texts, "")
 	for text := range texts {
-		if french, known := i18n.French().Look(text); !known || english.MatchString(french) {
+		if french, known := locale.French().Look(text); !known || english.MatchString(french) {
 			t.Errorf("%q is %q in French", text, french)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 
 	uv "github.com/charmbracelet/ultraviolet"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -80,7 +80,7 @@ func TestFreshKeys(t *testing.T) {
 		for _, a := range p.actions {
 			titles, french := p.titles[a.ID], []string(nil)
 			for _, title := range titles {
-				french = append(french, i18n.French().Say(title))
+				french = append(french, locale.French().Say(title))
 			}
 			key := ""
 			if a.Key != "" {
@@ -98,7 +98,7 @@ func TestActionsSpeakFrenchOnPlainKeys(t *testing.T) {
 	for _, p := range places(t) {
 		for _, a := range p.actions {
 			for _, title := range p.titles[a.ID] {
-				if _, known := i18n.French().Look(title); !known {
+				if _, known := locale.French().Look(title); !known {
 					t.Errorf("%s: %s has no French title: write that of %q into internal/i18n/french_terminal.txt", p.title, a.ID, title)
 				}
 			}
@@ -116,7 +116,7 @@ func TestReasonsSpeakFrench(t *testing.T) {
 		d := opened(t)
 		happens(d)
 		for _, a := range d.all() {
-			if _, known := i18n.French().Look(a.Off); a.Off != "" && !known && !told[a.Off] {
+			if _, known := locale.French().Look(a.Off); a.Off != "" && !known && !told[a.Off] {
 				told[a.Off] = true
 				t.Errorf("the reason of %s has no French: %q", a.ID, a.Off)
 			}

@@ -3,7 +3,7 @@ package tui
 import (
 	"fmt"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/history"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -241,7 +241,7 @@ func (rs *runs) difference(d history.Difference) string {
 	}
 	text := fmt.Sprintf("%s %s %s %s %s", from.Glyph, from.Word, rs.look.Glyphs().ArrowR, to.Glyph, to.Word)
 	if d.Reason != "" {
-		text = i18n.Text("%s: %s").In(rs.cfg.Language, text, rs.look.SayWhole(d.Reason))
+		text = locale.In(rs.cfg.Language, "%s: %s", text, rs.look.SayWhole(d.Reason))
 	}
 	return text
 }

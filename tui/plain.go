@@ -9,8 +9,8 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -50,7 +50,7 @@ type program struct {
 func NewPlain(cfg Config) *Plain {
 	p := &Plain{look: theme.Quiet()}
 	if cfg.Language == diag.French {
-		p.look = p.look.Speaking(i18n.French())
+		p.look = p.look.Speaking(locale.French())
 	}
 	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd { p.program = &program{cmd, then}; return nil }
 	if find := cfg.Deployments; find != nil { // the same lines must do the same, whether a lab runs or not
@@ -148,7 +148,7 @@ func (p *Plain) say(english string) { p.out = append(p.out, p.look.Say(english))
 
 // pair adds a name and a text, separated by the colon of the language. Both are already translated.
 func (p *Plain) pair(name, sentence string) {
-	p.out = append(p.out, i18n.Text("%s: %s").In(p.m.cfg.Language, name, sentence))
+	p.out = append(p.out, locale.In(p.m.cfg.Language, "%s: %s", name, sentence))
 }
 
 // opened prints the open application.

@@ -10,8 +10,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/colorprofile"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/settings"
@@ -326,7 +326,7 @@ func (pf *preferences) retheme() {
 	}
 	pf.look = pf.look.In(pf.colors)
 	if pf.cfg.Language == diag.French {
-		pf.look = pf.look.Speaking(i18n.French())
+		pf.look = pf.look.Speaking(locale.French())
 	}
 	pf.dirty = true
 }

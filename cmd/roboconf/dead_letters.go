@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -90,7 +90,7 @@ func (o *deadLettersOptions) run(ctx context.Context, s streams, q api.LetterReq
 		}
 		return nil
 	}
-	_, err = fmt.Fprintf(s.out, "%s: %s\n", q.Do, i18n.Count(language(s), found.Count, "%d dead letter", "%d dead letters"))
+	_, err = fmt.Fprintf(s.out, "%s: %s\n", q.Do, locale.Count(language(s), found.Count, "%d dead letter", "%d dead letters"))
 	return err
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/doctor"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/tui/theme"
@@ -90,9 +90,9 @@ func writeHealth(s streams, needs []api.Requirement) error {
 		if !n.Fine() {
 			sign = looks.paint(theme.Severe, "--")
 		}
-		text := sign + "  " + i18n.Text("%s: %s").In(lang, i18n.Say(lang, n.Name), i18n.Say(lang, cmp.Or(n.Problem, n.Found))) + "\n"
+		text := sign + "  " + locale.In(lang, "%s: %s", locale.Say(lang, n.Name), locale.Say(lang, cmp.Or(n.Problem, n.Found))) + "\n"
 		if n.Fix != "" {
-			text += "    " + i18n.Say(lang, n.Fix) + "\n"
+			text += "    " + locale.Say(lang, n.Fix) + "\n"
 		}
 		if _, err := io.WriteString(s.cleaned().out, text); err != nil {
 			return err

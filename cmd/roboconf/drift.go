@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -104,7 +104,7 @@ func writeDrifts(s streams, list []api.Drift) error {
 		s.tell("no drift: the machines are as they were made")
 	}
 	for _, d := range list {
-		if _, err := fmt.Fprintln(s.out, i18n.Say(language(s), fmt.Sprintf("%s: %s is %s, not %s", d.Path, d.What, d.Has, d.Want))); err != nil {
+		if _, err := fmt.Fprintln(s.out, locale.Say(language(s), fmt.Sprintf("%s: %s is %s, not %s", d.Path, d.What, d.Has, d.Want))); err != nil {
 			return err
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/target"
@@ -47,7 +48,7 @@ func envApplication(cmd *cobra.Command, s streams, args []string) (setup.Applica
 	if !isApplication(dir) && !isApplication(dir+"/src/main/model") {
 		const text i18n.Text = "%s is not an application: it has no folder descriptor or graph; " +
 			"roboconf new creates one"
-		return setup.Application{}, errors.New(text.In(language(s), dir))
+		return setup.Application{}, errors.New(locale.In(language(s), text, dir))
 	}
 	return setupOf(dir, language(s)), nil
 }
@@ -118,11 +119,11 @@ func writeEnvironments(s streams, dir string, list []listedEnvironment) error {
 		if l.Deployed != nil {
 			state = map[bool]i18n.Text{true: "deployed", false: "not deployed"}[*l.Deployed]
 		}
-		end := i18n.Text("no end").In(lang)
+		end := locale.In(lang, "no end")
 		if l.Expires != "" {
-			end = i18n.Text("expires after %s").In(lang, l.Expires)
+			end = locale.In(lang, "expires after %s", l.Expires)
 		}
-		rows = append(rows, []string{l.Name, l.On, state.In(lang), end, i18n.Text("manager: %s").In(lang, l.Manager)})
+		rows = append(rows, []string{l.Name, l.On, locale.In(lang, state), end, locale.In(lang, "manager: %s", l.Manager)})
 	}
 	err := s.styles().write(s.cleaned().out, nil, rows, nil)
 	for _, l := range list {
@@ -191,7 +192,7 @@ func completeEnvironmentName(_ *cobra.Command, args []string, _ string) ([]strin
 func sayChanges(s streams, verb i18n.Text, c setup.Changes) {
 	out := s.cleaned().out
 	for _, file := range c.Files {
-		fmt.Fprintln(out, verb.In(language(s), file))
+		fmt.Fprintln(out, locale.In(language(s), verb, file))
 	}
 	for _, note := range c.Notes {
 		fmt.Fprintln(out, note)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -74,12 +75,12 @@ func envAddCommand(s streams) *cobra.Command {
 func unknownKind(a setup.Application, on string) error {
 	all := kindNames(", ")
 	if on == "" {
-		return errors.New(i18n.Text("say where with --on: one of %s").In(a.Language, all))
+		return errors.New(locale.In(a.Language, "say where with --on: one of %s", all))
 	}
 	if similar := near.Names(on, strings.Fields(kindNames(" "))); len(similar) > 0 {
-		return errors.New(i18n.Text("--on: %q is unknown; did you mean %s?").In(a.Language, on, similar[0]))
+		return errors.New(locale.In(a.Language, "--on: %q is unknown; did you mean %s?", on, similar[0]))
 	}
-	return errors.New(i18n.Text("--on: %q is unknown; write one of %s").In(a.Language, on, all))
+	return errors.New(locale.In(a.Language, "--on: %q is unknown; write one of %s", on, all))
 }
 
 func kindNames(separator string) string {
@@ -114,7 +115,7 @@ type interview struct {
 func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 	if terminal := terminalOf(in.s.in); terminal != nil {
 		in.lines = bufio.NewReader(terminal)
-		in.s.tell("%s: reading the defaults...", kind.Title.In(in.app.Language))
+		in.s.tell("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
 	}
 	d := setup.Draft{Kind: kind}
 	for accepted := false; !accepted; {
@@ -246,5 +247,5 @@ func (in *interview) cancelled() error {
 }
 
 func (in *interview) say(text i18n.Text, args ...any) string {
-	return text.In(in.app.Language, args...)
+	return locale.In(in.app.Language, text, args...)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -32,7 +33,7 @@ func warnOfEvent(s streams, scripts []model.Script, event string) {
 	if similar := near.Names(event, candidates); len(similar) > 0 {
 		hint = "; " + diag.DidYouMean(similar).In(language(s))
 	} else if len(awaited) > 0 {
-		hint = "; " + awaitedText.In(language(s), strings.Join(awaited, ", "))
+		hint = "; " + locale.In(language(s), awaitedText, strings.Join(awaited, ", "))
 	}
 	if known {
 		s.tell("warning: no rule waits for the event %s%s", event, hint)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -114,10 +115,10 @@ func writeOrphans(s streams, format string, list []api.Orphan, listErr error) er
 }
 
 func describeOrphan(lang diag.Language, o api.Orphan) string {
-	text := i18n.Text("%s %s of %s").In(lang, i18n.Say(lang, o.Kind), o.ID, o.Path)
+	text := locale.In(lang, "%s %s of %s", locale.Say(lang, o.Kind), o.ID, o.Path)
 	add := func(says bool, more i18n.Text, args ...any) {
 		if says {
-			text += "  " + more.In(lang, args...)
+			text += "  " + locale.In(lang, more, args...)
 		}
 	}
 	const minute = "2006-01-02 15:04"

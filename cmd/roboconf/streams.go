@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Results go to out. Progress and summaries go to err, so that the output of every command can be piped. An error is
@@ -58,7 +59,9 @@ func (s streams) say(format string, args ...any) {
 }
 
 // tell is say in the language of the user.
-func (s streams) tell(text i18n.Text, args ...any) { s.say("%s", text.In(language(s), args...)) }
+func (s streams) tell(text i18n.Text, args ...any) {
+	s.say("%s", locale.In(language(s), text, args...))
+}
 
 // clean removes unsafe escape sequences from the text of a recipe, an agent or an engine.
 func (s streams) clean(text string) string {

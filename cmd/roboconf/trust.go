@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -115,7 +115,7 @@ func writeUses(s streams, folder string, uses []trust.Use) {
 		s.tell("%s does not use this host: it needs no permission", folder)
 	}
 	for _, u := range uses {
-		fmt.Fprintln(s.out, i18n.Say(language(s), u.String()))
+		fmt.Fprintln(s.out, locale.Say(language(s), u.String()))
 	}
 }
 
@@ -172,7 +172,7 @@ func (o upOptions) askPermission(
 	case in == nil:
 		return nil, fmt.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust or roboconf trust add", needed)
 	default:
-		fmt.Fprint(s.err, i18n.Text("Allow %s to use this host as shown in the lines marked !? [y/N]").In(language(s), folder)+" ")
+		fmt.Fprint(s.err, locale.In(language(s), "Allow %s to use this host as shown in the lines marked !? [y/N]", folder)+" ")
 		if answer, err := readLine(ctx, in, down); err != nil || !isYes(answer) {
 			return nil, cmp.Or(err, error(needed))
 		}

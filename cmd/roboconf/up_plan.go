@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -106,7 +106,7 @@ const timelineWidth = 78
 func (w *upWriter) conflict(c api.Conflict) {
 	for _, line := range c.Lines() {
 		text := strings.TrimLeft(line, " ")
-		w.print("%s%s", line[:len(line)-len(text)], i18n.Say(language(w.s), text))
+		w.print("%s%s", line[:len(line)-len(text)], locale.Say(language(w.s), text))
 	}
 }
 
@@ -127,6 +127,6 @@ func (w *upWriter) rehearsal(r api.Rehearsal) {
 
 func (w *upWriter) planLines(lines []string) {
 	for _, line := range lines {
-		w.print("  %s", w.s.styles().step(i18n.Say(language(w.s), line)))
+		w.print("  %s", w.s.styles().step(locale.Say(language(w.s), line)))
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -132,7 +132,7 @@ func (w *upWriter) plan(p api.Plan, r *api.Rehearsal) {
 	case p.New:
 		w.print("%s: not deployed yet, these steps will be done:", p.App)
 	default:
-		kept := i18n.Count(diag.English, p.Kept, "%d instance does not change", "%d instances do not change")
+		kept := locale.Count(diag.English, p.Kept, "%d instance does not change", "%d instances do not change")
 		w.print("%s: the deployment differs from the files; %s, these steps will be done:", p.App, kept)
 	}
 	w.steps(p, r)

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // actionKinds are the kinds of actions in the protocol.
@@ -150,5 +151,5 @@ func (q *query) find(data protocol.ActionData) (offered, error) {
 
 // words returns a text of the server in the language of the client.
 func (d *converter) words(text i18n.Text, args ...any) string {
-	return text.In(d.client.language, args...)
+	return locale.In(d.client.language, text, args...)
 }

@@ -12,8 +12,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 	"github.com/roboconf/workbench/editor/lsp/rpc"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // most is the maximum number of diagnostics that are sent for one file, the most severe first. Clients become slow
@@ -237,7 +237,7 @@ func worst(problems []diag.Problem) []diag.Problem {
 
 // rest returns a diagnostic that replaces the n problems that are not sent.
 func (d *converter) rest(n int) protocol.Diagnostic {
-	message := i18n.Count(d.client.language, n,
+	message := locale.Count(d.client.language, n,
 		"%d more finding in this file is not shown. roboconf check lists them all.",
 		"%d more findings in this file are not shown. roboconf check lists them all.")
 	return protocol.Diagnostic{Severity: protocol.SeverityInformation, Source: ourName, Message: message}

@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/editor/lsp/rpc"
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/editor/refactor"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.PrepareRenameResult, error) {
@@ -129,9 +129,9 @@ func (q *query) leaveOver(r refactor.Renaming, to string) *leftover {
 		e.Place.File = after(e.Place.File, r.Moves)
 		rest.edits, rest.texts[e.Place.File] = append(rest.edits, e), text
 	}
-	rest.title = i18n.Count(q.client.language, len(rest.edits), "Rename inside recipes too: %d mention of %s becomes %s",
+	rest.title = locale.Count(q.client.language, len(rest.edits), "Rename inside recipes too: %d mention of %s becomes %s",
 		"Rename inside recipes too: %d mentions of %s become %s", r.Name.Text, to)
-	rest.notice = i18n.Count(q.client.language, len(rest.edits),
+	rest.notice = locale.Count(q.client.language, len(rest.edits),
 		"%d mention of %s in recipes was left as it is. A code action renames it too.",
 		"%d mentions of %s in recipes were left as they are. A code action renames them too.", r.Name.Text)
 	return rest

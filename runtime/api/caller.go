@@ -37,6 +37,8 @@ type Caller struct {
 	Protected bool
 	// Timeout is how long a manager may not react to a gateway, such as 30s; 5s by default. It limits no response.
 	Timeout time.Duration
+	// Texts is true if the client translates. Objects of the response then have the member "texts".
+	Texts bool
 }
 
 // The headers of a Caller.
@@ -46,6 +48,7 @@ const (
 	HeaderInteractive = "Roboconf-Interactive"
 	HeaderProtected   = "Roboconf-Protected"
 	HeaderTimeout     = "Roboconf-Timeout"
+	HeaderTexts       = "Roboconf-Texts"
 )
 
 const (
@@ -68,12 +71,14 @@ func (c Caller) Header() http.Header {
 	set(HeaderInteractive, "true", c.Interactive)
 	set(HeaderProtected, "true", c.Protected)
 	set(HeaderTimeout, c.Timeout.String(), c.Timeout != 0)
+	set(HeaderTexts, "true", c.Texts)
 	return h
 }
 
 // ReadCaller is the inverse of Caller.Header. A value that cannot be read counts as none.
 func ReadCaller(h http.Header) Caller {
 	c := Caller{Interactive: h.Get(HeaderInteractive) == "true", Protected: h.Get(HeaderProtected) == "true"}
+	c.Texts = h.Get(HeaderTexts) == "true"
 	c.Name, _ = url.QueryUnescape(h.Get(HeaderBy))
 	c.Confirmed, _ = url.QueryUnescape(h.Get(HeaderConfirm))
 	c.Timeout, _ = time.ParseDuration(h.Get(HeaderTimeout))

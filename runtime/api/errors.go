@@ -2,10 +2,11 @@ package api
 
 import (
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Code is the kind of an error, for programs.
@@ -13,7 +14,7 @@ type Code string
 
 // Error is the last line of a response to a request that failed.
 type Error struct {
-	Message string            `json:"error"`          // the text for users, in English
+	Message i18n.Text         `json:"error"`          // the text for users, in English
 	Code    Code              `json:"code,omitempty"` // the kind, for programs; missing in version 1 of the API
 	Args    map[string]string `json:"args,omitempty"` // the parts of the message, for programs
 
@@ -80,7 +81,7 @@ var (
 type ErrorKind struct {
 	Code    Code
 	Status  int // of the response, unless it has values before the error
-	Message string
+	Message i18n.Text
 	Args    []string // that it may have
 }
 
@@ -89,13 +90,16 @@ var errorKinds []ErrorKind
 // ErrorKinds returns all codes.
 func ErrorKinds() []ErrorKind { return slices.Clone(errorKinds) }
 
-func define(code Code, status int, message string, args ...string) *Error {
+func define(code Code, status int, message i18n.Text, args ...string) *Error {
 	errorKinds = append(errorKinds, ErrorKind{code, status, message, args})
 	return &Error{Message: message, Code: code}
 }
 
-func (e *Error) Error() string { return e.Message }
+func (e *Error) Error() string { return e.Message.String() }
 func (e *Error) Unwrap() error { return e.cause }
+
+// Words returns the message.
+func (e *Error) Words() i18n.Text { return e.Message }
 
 // Is reports whether an error has the same code.
 func (e *Error) Is(target error) bool {
@@ -122,9 +126,9 @@ func (e *Error) SetHeaders(h http.Header) {
 }
 
 // Errorf returns an error with this code and another message.
-func (e *Error) Errorf(format string, args ...any) *Error {
-	cause := fmt.Errorf(format, args...)
-	return &Error{Message: cause.Error(), Code: e.Code, Args: e.Args, cause: cause}
+func (e *Error) Errorf(format i18n.Text, args ...any) *Error {
+	cause := i18n.Errorf(format, args...)
+	return &Error{Message: i18n.FromError(cause), Code: e.Code, Args: e.Args, cause: cause}
 }
 
 // With returns the error with one more argument.

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -91,7 +91,7 @@ func (s *Running) undeploySoftware(ctx context.Context, progress func(string)) e
 		return nil
 	}
 	s.cancelAll(ctx)
-	progress("undeploying " + i18n.Count(diag.English, len(tops), "%d instance", "%d instances"))
+	progress("undeploying " + locale.Count(diag.English, len(tops), "%d instance", "%d instances"))
 	if _, err := s.manager.Do(ctx, s.Name, manager.UndeployAll{Software: true}); err != nil {
 		return err
 	}

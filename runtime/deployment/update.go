@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
@@ -132,7 +132,7 @@ func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) e
 		return 0, err
 	}
 	steps := cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
-	what := "apply " + i18n.Count(diag.English, steps, "%d step", "%d steps") + planOfAction + c.Digest()
+	what := "apply " + locale.Count(diag.English, steps, "%d step", "%d steps") + planOfAction + c.Digest()
 	if w.Release != 0 {
 		what = fmt.Sprintf("return to release %d: %s", w.Release, what)
 	} else if w.Back {

@@ -143,7 +143,7 @@ type Summary struct {
 	Output string
 }
 
-// Reason returns the reasons and the output. say translates a sentence, such as i18n.Book.Say; nil is English.
+// Reason returns the reasons and the output. say translates a sentence, such as locale.Book.Say; nil is English.
 func (s Summary) Reason(say func(string) string) string {
 	parts := make([]string, 0, len(s.Reasons)+1)
 	for _, r := range s.Reasons {

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -68,7 +68,7 @@ func TestPresent(t *testing.T) {
 	for _, c := range cases {
 		c.app.Path, c.app.Component, c.db.Path, c.db.Component = "/vm/app", "App", "/vm/db", "Db"
 		p := At(now, g, []status{{Path: "/vm", Component: "VM", Machine: true, State: started}, c.app, c.db})
-		s, say := p.Summary(c.app), i18n.French().Say
+		s, say := p.Summary(c.app), locale.French().Say
 		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n", c.name, Failing(c.app), s, say(s.Word), s.Reason(say))
 		for _, line := range p.Why("/vm/app").Lines() {
 			fmt.Fprintf(&out, "  %s\n  %s\n", line, say(line))

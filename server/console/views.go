@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -57,7 +57,7 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 // presenter writes views for one user.
 type presenter struct {
 	Views
-	book    *i18n.Book // nil for English
+	book    *locale.Book // nil for English
 	zone    *time.Location
 	grant   api.Grant
 	site    []string // the flag of commands that selects the deployment
@@ -76,7 +76,7 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	switch l.Lang {
 	case "", "en":
 	case "fr":
-		p.book = i18n.French()
+		p.book = locale.French()
 	default:
 		return p, api.ErrBadRequest.Errorf("the console has no language %q", l.Lang)
 	}

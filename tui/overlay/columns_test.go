@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -19,11 +19,11 @@ var planLines = []string{
 // The reasons of a plan start in one column, also if they are wrapped or translated.
 func TestPlanKeepsItsColumns(t *testing.T) {
 	for _, tt := range []struct {
-		book    *i18n.Book
+		book    *locale.Book
 		reasons []string
 	}{
 		{nil, []string{"Db: exports", "files changed", "scripts/start.sh", "by its restart", "the value"}},
-		{i18n.French(), []string{"Db : exports", "des fichiers ont", "modification de", "la valeur"}},
+		{locale.French(), []string{"Db : exports", "des fichiers ont", "modification de", "la valeur"}},
 	} {
 		d := NewChoice(pane.Choose{Title: "Plan", Lines: planLines})
 		d.speak(tt.book.Say)

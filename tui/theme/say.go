@@ -1,9 +1,9 @@
 package theme
 
-import "github.com/roboconf/workbench/internal/i18n"
+import "github.com/roboconf/workbench/present/locale"
 
 // Speaking returns the same theme with a translation; nil is English.
-func (t *Theme) Speaking(b *i18n.Book) *Theme {
+func (t *Theme) Speaking(b *locale.Book) *Theme {
 	c := *t
 	c.book = b
 	return &c
@@ -29,7 +29,7 @@ func (t *Theme) Colon() string {
 // Speaks reports whether two themes have the same language, so that a layout can be reused.
 func (t *Theme) Speaks(other *Theme) bool { return t.tongue() == other.tongue() }
 
-func (t *Theme) tongue() *i18n.Book {
+func (t *Theme) tongue() *locale.Book {
 	if t == nil {
 		return nil
 	}

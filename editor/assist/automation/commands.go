@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Commands is the language of the scripts that administer an application.
@@ -145,12 +146,12 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 	at := l.Text.End
 	switch {
 	case did.Disabled:
-		return langquery.Hint{At: at, Text: "→ " + noValue.In(p.Language), Left: true}, true
+		return langquery.Hint{At: at, Text: "→ " + locale.In(p.Language, noValue), Left: true}, true
 	case did.Kind == command.Define:
 		if !foreseen(l.Instruction.Value.Text) || did.Given == l.Instruction.Value.Text || did.Given == "" {
 			return langquery.Hint{}, false
 		}
-		return langquery.Hint{At: at, Text: "→ " + did.Given, Tooltip: worth.In(p.Language), Left: true}, true
+		return langquery.Hint{At: at, Text: "→ " + did.Given, Tooltip: locale.In(p.Language, worth), Left: true}, true
 	}
 	paths := []string{}
 	for _, part := range []struct{ written, resolved command.Part }{
@@ -163,7 +164,7 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 	if len(paths) == 0 || strings.Contains(l.Text.Of(p.text), "_TIME") || strings.Contains(l.Text.Of(p.text), "UUID") {
 		return langquery.Hint{}, false
 	}
-	return langquery.Hint{At: at, Text: "→ " + strings.Join(paths, ", "), Tooltip: leads.In(p.Language), Left: true}, true
+	return langquery.Hint{At: at, Text: "→ " + strings.Join(paths, ", "), Tooltip: locale.In(p.Language, leads), Left: true}, true
 }
 
 // foreseen reports whether a value is the same for each run on the same application.
@@ -190,17 +191,17 @@ func (Commands) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	rules, commands, jobs := p.runners(p.Command)
 	top := source.Span{Start: 0, End: render.Line(p.text, 0).End}
 	if len(rules)+len(commands)+len(jobs) == 0 {
-		return []langquery.Lens{{Span: top, Title: byNobody.In(g.Language)}}
+		return []langquery.Lens{{Span: top, Title: locale.In(g.Language, byNobody)}}
 	}
 	var titles []string
 	if len(rules) > 0 {
-		titles = append(titles, i18n.Count(g.Language, len(rules), usedBy, usedByN))
+		titles = append(titles, locale.Count(g.Language, len(rules), usedBy, usedByN))
 	}
 	if len(commands) > 0 {
-		titles = append(titles, i18n.Count(g.Language, len(commands), alsoBy, alsoByN))
+		titles = append(titles, locale.Count(g.Language, len(commands), alsoBy, alsoByN))
 	}
 	if len(jobs) > 0 {
-		titles = append(titles, i18n.Count(g.Language, len(jobs), jobBy, jobByN))
+		titles = append(titles, locale.Count(g.Language, len(jobs), jobBy, jobByN))
 	}
 	return []langquery.Lens{{Span: top, Title: strings.Join(titles, ", "), Command: "roboconf.showReferences", At: 0, Arg: p.Command}}
 }

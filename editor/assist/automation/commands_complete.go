@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // scriptWriter collects the completions in a script.
@@ -115,7 +116,7 @@ type sample struct{ verb, text, does string }
 // samples returns the examples that are valid here, with existing instances and components.
 func (w *scriptWriter) samples() (out []sample) {
 	add := func(kind command.Kind, verb, text string) {
-		out = append(out, sample{verb, text, instructions[kind].In(w.Language)})
+		out = append(out, sample{verb, text, locale.In(w.Language, instructions[kind])})
 	}
 	add(command.Define, "define", "define ${1:name} = ${2:value}")
 	if c := w.creatable(); c != "" {
@@ -127,7 +128,7 @@ func (w *scriptWriter) samples() (out []sample) {
 	}
 	if any != "" {
 		for _, b := range bulks {
-			out = append(out, sample{b.verb, b.verb + " ${1:" + esc(any) + "}", b.does.In(w.Language)})
+			out = append(out, sample{b.verb, b.verb + " ${1:" + esc(any) + "}", locale.In(w.Language, b.does)})
 		}
 		add(command.Change, "change status of", "change status of ${1:"+esc(any)+"} to ${2:deployed and started}")
 		add(command.Rename, "rename", "rename ${1:"+esc(any)+"} as ${2:"+w.beside(any)+"}")
@@ -223,7 +224,7 @@ func (w *scriptWriter) then(rest string, at int, word string, follow func(path s
 
 // joint offers a keyword between two parts. If text follows the cursor, it has no continuation.
 func (w *scriptWriter) joint(word, follow string) {
-	if doc := connectives[word].In(w.Language); w.after != "" || follow == "" {
+	if doc := locale.In(w.Language, connectives[word]); w.after != "" || follow == "" {
 		w.Word(0, langquery.KindKeyword, word, "", doc)
 	} else {
 		w.Snippet(0, langquery.KindKeyword, word, doc, word+" "+follow)
@@ -250,7 +251,7 @@ func (w *scriptWriter) change(rest string, at int) {
 	if _, right, ok := divide(rest, "to", true); ok {
 		w.over(at + right)
 		for rank, s := range states {
-			w.Word(rank, langquery.KindValue, s.words, s.name, s.means.In(w.Language))
+			w.Word(rank, langquery.KindValue, s.words, s.name, locale.In(w.Language, s.means))
 		}
 		return
 	}
@@ -299,7 +300,7 @@ func (w *scriptWriter) execute(rest string, at int) {
 func (w *scriptWriter) content(rest string, at int) {
 	if _, right, ok := divide(rest, "into", true); ok {
 		w.over(at + right)
-		w.Word(0, langquery.KindFolder, "%TMP%/", "", temporary.In(w.Language))
+		w.Word(0, langquery.KindFolder, "%TMP%/", "", locale.In(w.Language, temporary))
 		return
 	}
 	w.over(max(at, w.word()))
@@ -364,7 +365,7 @@ func (w *scriptWriter) bulk(rest string, at int) {
 		return
 	}
 	w.paths(at, nil)
-	all := connectives["instances"].In(w.Language)
+	all := locale.In(w.Language, connectives["instances"])
 	switch components := w.graph.Components(); {
 	case len(components) == 0:
 	case w.after == "":

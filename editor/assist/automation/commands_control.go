@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 var (
@@ -30,9 +31,9 @@ var eventVariables = map[string]i18n.Text{
 // laterText describes a variable that exists before the first line, and has a value only when the command runs.
 func (p *project) laterText(name string) string {
 	if text, ok := eventVariables[name]; ok {
-		return text.In(p.Language)
+		return locale.In(p.Language, text)
 	}
-	return fromCaller.In(p.Language)
+	return locale.In(p.Language, fromCaller)
 }
 
 // context returns the context in which the script is checked.
@@ -92,17 +93,17 @@ func (w *scriptWriter) repeated() string {
 
 // controlSamples returns the examples of waits, conditions and repetitions.
 func (w *scriptWriter) controlSamples() (out []sample) {
-	waits := instructions[command.Wait].In(w.Language)
+	waits := locale.In(w.Language, instructions[command.Wait])
 	out = append(out, sample{"wait", "wait ${1:30s}", waits})
 	if path := w.first(nil); path != "" {
 		path = "${1:" + esc(path) + "}"
 		out = append(
 			out, sample{"wait until", "wait until " + path + " is ${2:deployed and started} for at most ${3:5m}", waits},
-			sample{"if exists", "if exists " + path + " ${2:stop all " + esc(w.first(nil)) + "}", skipsUnless.In(w.Language)},
+			sample{"if exists", "if exists " + path + " ${2:stop all " + esc(w.first(nil)) + "}", locale.In(w.Language, skipsUnless)},
 		)
 	}
 	if text := w.repeated(); text != "" {
-		out = append(out, sample{"repeat", "repeat ${1:2} times " + text, repeats.In(w.Language)})
+		out = append(out, sample{"repeat", "repeat ${1:2} times " + text, locale.In(w.Language, repeats)})
 	}
 	return out
 }
@@ -133,9 +134,9 @@ func (w *scriptWriter) wait(rest string, at int) {
 		}
 		w.over(at + right)
 		if w.after == "" {
-			w.Snippet(rank, langquery.KindValue, s.words, s.means.In(w.Language), s.words+" for at most ${1:5m}")
+			w.Snippet(rank, langquery.KindValue, s.words, locale.In(w.Language, s.means), s.words+" for at most ${1:5m}")
 		} else {
-			w.Word(rank, langquery.KindValue, s.words, s.name, s.means.In(w.Language))
+			w.Word(rank, langquery.KindValue, s.words, s.name, locale.In(w.Language, s.means))
 		}
 	}
 }
@@ -166,7 +167,7 @@ func (w *scriptWriter) parameters(rest string, at int) bool {
 	w.over(max(at+right, w.word(), strings.LastIndexByte(w.before, ',')+1))
 	for _, v := range wanted {
 		if !strings.Contains(rest[right:], v+"=") {
-			w.Snippet(0, langquery.KindVariable, v, asParameter.In(w.Language), v+"=${1:value}")
+			w.Snippet(0, langquery.KindVariable, v, locale.In(w.Language, asParameter), v+"=${1:value}")
 		}
 	}
 	return true

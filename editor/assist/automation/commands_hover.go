@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 var (
@@ -125,7 +126,7 @@ func (h *scriptHover) look() (source.Span, bool) {
 func (h *scriptHover) keyword(w source.Span) {
 	word := strings.ToLower(strings.Join(strings.Fields(strings.ReplaceAll(w.Of(h.text), "\\", " ")), " "))
 	if does, ok := instructions[h.line.Instruction.Kind]; ok && (word == string(h.line.Instruction.Kind) || word == "status") {
-		h.Add(does.In(h.Language))
+		h.Add(locale.In(h.Language, does))
 		return
 	}
 	for _, b := range bulks {
@@ -134,7 +135,7 @@ func (h *scriptHover) keyword(w source.Span) {
 			return
 		}
 	}
-	h.Add(connectives[word].In(h.Language))
+	h.Add(locale.In(h.Language, connectives[word]))
 }
 
 // resolve replaces variables by their current values.
@@ -150,7 +151,7 @@ func (h *scriptHover) instance(text string) {
 	s := h.state()
 	for _, v := range s.Variables {
 		if v.Disabled && strings.Contains(text, "$("+v.Name+")") {
-			h.Add(hasNone.In(h.Language))
+			h.Add(locale.In(h.Language, hasNone))
 			return
 		}
 		if v.Later && strings.Contains(text, "$("+v.Name+")") {
@@ -160,27 +161,27 @@ func (h *scriptHover) instance(text string) {
 	}
 	component, ok := s.Instances[path]
 	if !ok {
-		h.Add(noInstance.In(h.Language, render.Code(path)))
+		h.Add(locale.In(h.Language, noInstance, render.Code(path)))
 		return
 	}
-	h.Add(isInstance.In(h.Language, render.Code(path), render.Code(component)))
+	h.Add(locale.In(h.Language, isInstance, render.Code(path), render.Code(component)))
 	graph := h.Result.App.Graph
 	if c := graph.Component(component); c != nil {
 		switch {
 		case graph.IsMachine(c):
-			h.Add(isMachine.In(h.Language))
+			h.Add(locale.In(h.Language, isMachine))
 		default:
-			h.Add(runsOn.In(h.Language, render.Code(h.machineOf(path))))
+			h.Add(locale.In(h.Language, runsOn, render.Code(h.machineOf(path))))
 		}
 		h.Add(render.Prose(c.Doc))
 	}
 	first, _ := slices.BinarySearch(s.Paths, path+"/")
 	end, _ := slices.BinarySearch(s.Paths, path+"0") // the character after the slash
 	if n := end - first; n > 0 {
-		h.Add(i18n.Count(h.Language, n, below, belowN))
+		h.Add(locale.Count(h.Language, n, below, belowN))
 	}
 	if model.Find(h.Result.App.Instances, path) == nil {
-		h.Add(madeAbove.In(h.Language))
+		h.Add(locale.In(h.Language, madeAbove))
 	}
 }
 
@@ -202,12 +203,12 @@ func componentText(p *project, name string) string {
 	graph := p.Result.App.Graph
 	c := graph.Component(name)
 	if c == nil {
-		return nobodyNames.In(p.Language, render.Code(name))
+		return locale.In(p.Language, nobodyNames, render.Code(name))
 	}
 	var s render.Sheet
-	s.Add(isComponent.In(p.Language, render.Code(name), render.Code(graph.Installer(c))))
+	s.Add(locale.In(p.Language, isComponent, render.Code(name), render.Code(graph.Installer(c))))
 	s.Add(render.Prose(c.Doc))
-	s.Add(i18n.Count(p.Language, p.countOf(name), hasInstances, hasInstancesN))
+	s.Add(locale.Count(p.Language, p.countOf(name), hasInstances, hasInstancesN))
 	return s.String()
 }
 
@@ -217,18 +218,18 @@ func (h *scriptHover) newName(text string) {
 	if path := h.resolve(in.Path.Text); in.Kind == command.Rename && strings.Contains(path, "/") {
 		parent = model.Parent(path)
 	}
-	h.Add(willBe.In(h.Language, render.Code(parent+"/"+h.resolve(text))))
+	h.Add(locale.In(h.Language, willBe, render.Code(parent+"/"+h.resolve(text))))
 }
 
 func (h *scriptHover) target(text string) {
 	for _, d := range h.definitions() {
 		if d.id == h.resolve(text) {
-			h.Add(isTarget.In(h.Language, render.Code(d.id), d.handler, render.Code(d.component)))
+			h.Add(locale.In(h.Language, isTarget, render.Code(d.id), d.handler, render.Code(d.component)))
 			h.Add(d.name)
 			return
 		}
 	}
-	h.Add(otherTarget.In(h.Language, render.Code(text)))
+	h.Add(locale.In(h.Language, otherTarget, render.Code(text)))
 }
 
 func (h *scriptHover) status(text string) {
@@ -239,7 +240,7 @@ func (h *scriptHover) status(text string) {
 			return
 		}
 	}
-	h.Add(reachedOnly.In(h.Language))
+	h.Add(locale.In(h.Language, reachedOnly))
 }
 
 func (h *scriptHover) commandOf(text string) { h.Add(h.commandText(h.resolve(text))) }
@@ -248,20 +249,20 @@ func (h *scriptHover) commandOf(text string) { h.Add(h.commandText(h.resolve(tex
 func (p *project) commandText(name string) string {
 	s, ok := p.command(name)
 	if !ok {
-		return noCommand.In(p.Language, render.Code(name))
+		return locale.In(p.Language, noCommand, render.Code(name))
 	}
 	var sheet render.Sheet
-	sheet.Add(isCommand.In(p.Language, render.Code(name)) + " (" + render.Code(s.file) + ")")
+	sheet.Add(locale.In(p.Language, isCommand, render.Code(name)) + " (" + render.Code(s.file) + ")")
 	sheet.Add(p.summary(name))
 	rules, commands, jobs := p.runners(name)
 	if len(rules) > 0 {
-		sheet.Add(runByRules.In(p.Language, render.List(p.Language, rules)))
+		sheet.Add(locale.In(p.Language, runByRules, render.List(p.Language, rules)))
 	}
 	if len(commands) > 0 {
-		sheet.Add(runByCommands.In(p.Language, render.List(p.Language, commands)))
+		sheet.Add(locale.In(p.Language, runByCommands, render.List(p.Language, commands)))
 	}
 	if len(jobs) > 0 {
-		sheet.Add(runByJobs.In(p.Language, render.List(p.Language, jobs)))
+		sheet.Add(locale.In(p.Language, runByJobs, render.List(p.Language, jobs)))
 	}
 	return sheet.String()
 }
@@ -297,7 +298,7 @@ func (p *project) summary(name string) string {
 
 // variable describes a variable at its definition, with its new value.
 func (h *scriptHover) variable(name string) {
-	h.Add(isVariable.In(h.Language, render.Code(name)))
+	h.Add(locale.In(h.Language, isVariable, render.Code(name)))
 	after := command.Before(h.File, h.context(), h.line.Whole.End+1)
 	if h.line.Whole.End >= len(h.text) {
 		h.worth(lastGiven(command.Run(h.File, h.context()), h.line), h.line.Instruction.Value.Text)
@@ -324,13 +325,13 @@ func lastGiven(r *command.Result, l command.Line) (v command.Variable) {
 func (h *scriptHover) worth(v command.Variable, written string) {
 	switch {
 	case v.Disabled:
-		h.Add(hasNone.In(h.Language))
+		h.Add(locale.In(h.Language, hasNone))
 	case v.Later && written == "":
 		h.Add(h.laterText(v.Name))
 	case v.Later || !foreseen(written):
-		h.Add(laterValue.In(h.Language, render.Code(written)))
+		h.Add(locale.In(h.Language, laterValue, render.Code(written)))
 	default:
-		h.Add(hasValue.In(h.Language, render.Code(v.Value)))
+		h.Add(locale.In(h.Language, hasValue, render.Code(v.Value)))
 	}
 }
 
@@ -348,12 +349,12 @@ func (h *scriptHover) mention(text string) {
 	name := strings.TrimSuffix(strings.TrimPrefix(text, "$("), ")")
 	for _, v := range h.state().Variables {
 		if v.Name == name {
-			h.Add(isVariable.In(h.Language, render.Code(name)))
+			h.Add(locale.In(h.Language, isVariable, render.Code(name)))
 			h.worth(v, h.definition(v))
 			return
 		}
 	}
-	h.Add(unknownName.In(h.Language, render.Code(name)))
+	h.Add(locale.In(h.Language, unknownName, render.Code(name)))
 }
 
 // definition returns the text of the last definition of a variable above the place.
@@ -372,7 +373,7 @@ func (h *scriptHover) definition(v command.Variable) (written string) {
 func (h *scriptHover) message(text string) {
 	subject, body, ok := strings.Cut(h.resolve(text), "\n")
 	if rest, has := strings.CutPrefix(subject, "Subject:"); has && ok {
-		h.Add(hasSubject.In(h.Language, render.Code(strings.TrimSpace(rest))))
+		h.Add(locale.In(h.Language, hasSubject, render.Code(strings.TrimSpace(rest))))
 		h.Add("```\n" + body + "\n```")
 		return
 	}

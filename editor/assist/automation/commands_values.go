@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // variables offers the possible texts between $( and ), from an offset on.
@@ -35,7 +36,7 @@ func (w *scriptWriter) variableItems() {
 		detail, doc := v.Value, ""
 		switch {
 		case v.Disabled:
-			detail = noValue.In(w.Language)
+			detail = locale.In(w.Language, noValue)
 		case v.Later:
 			detail, doc = "", w.laterText(v.Name)
 		}
@@ -50,7 +51,7 @@ func (w *scriptWriter) generators(define, empty bool) {
 		if g.define && !define || g.whole && (!empty || w.after != "" && w.after != ")") {
 			continue
 		}
-		w.Snippet(rank+1, langquery.KindVariable, g.text, g.does.In(w.Language), g.snippet)
+		w.Snippet(rank+1, langquery.KindVariable, g.text, locale.In(w.Language, g.does), g.snippet)
 	}
 }
 
@@ -59,7 +60,7 @@ func (w *scriptWriter) define(rest string, at int) {
 	equals := strings.IndexByte(rest, '=')
 	if equals < 0 {
 		if rest != "" && strings.TrimRight(rest, " \t") != rest {
-			w.Word(0, langquery.KindKeyword, "=", "", connectives["="].In(w.Language))
+			w.Word(0, langquery.KindKeyword, "=", "", locale.In(w.Language, connectives["="]))
 		}
 		return
 	}

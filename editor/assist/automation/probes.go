@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Probes is the language of the measures that raise events.
@@ -169,17 +170,17 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if n == 1 {
 		title = checkedOn
 	}
-	lenses := []langquery.Lens{{Span: headers[0].Text, Title: title.In(g.Language, n, p.component)}}
+	lenses := []langquery.Lens{{Span: headers[0].Text, Title: locale.In(g.Language, title, n, p.component)}}
 	awaited := p.awaited()
 	for _, h := range headers {
-		l := langquery.Lens{Span: h.Text, Title: noneWaits.In(g.Language)}
+		l := langquery.Lens{Span: h.Text, Title: locale.In(g.Language, noneWaits)}
 		if h.Gauge() {
 			l.Title = p.valueUsers(h.Name.Text)
 		} else if n := len(awaited[h.Name.Text]); n > 0 {
-			l.Title = i18n.Count(g.Language, n, waitOne, waitMany)
+			l.Title = locale.Count(g.Language, n, waitOne, waitMany)
 			l.Command, l.At, l.Arg = "roboconf.showReferences", h.Name.Span.Start, h.Name.Text
 		} else if len(p.watchers(h.Name.Text)) > 0 {
-			l.Title = watchedNow.In(g.Language)
+			l.Title = locale.In(g.Language, watchedNow)
 			l.Command, l.At, l.Arg = "roboconf.showReferences", h.Name.Span.Start, h.Name.Text
 		}
 		lenses = append(lenses, l)

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // probeWriter collects the completions in a probe file.
@@ -93,7 +94,7 @@ func (w *probeWriter) condition(typed string) {
 	}
 	if _, form, ok := strings.Cut(line, " THAT "); ok && word.Start > w.line.Start+len("check") {
 		w.Over(w.text, word, w.at)
-		w.Snippet(0, langquery.KindKeyword, "THAT", means.In(w.Language), "THAT "+form)
+		w.Snippet(0, langquery.KindKeyword, "THAT", locale.In(w.Language, means), "THAT "+form)
 	}
 }
 
@@ -127,7 +128,7 @@ func (w *probeWriter) header(typed string) {
 			if gauge && gaugeContents[name] == "" {
 				continue
 			}
-			w.Word(rankOf(name), langquery.KindValue, name, "", handlers[name].does.In(w.Language))
+			w.Word(rankOf(name), langquery.KindValue, name, "", locale.In(w.Language, handlers[name].does))
 		}
 	case 2:
 		if gauge {
@@ -137,8 +138,8 @@ func (w *probeWriter) header(typed string) {
 		}
 	default:
 		if len(words)%2 == 1 {
-			w.Snippet(0, langquery.KindProperty, "every", everyText.In(w.Language), "every ${1:5s}")
-			w.Snippet(1, langquery.KindProperty, "timeout", timeoutText.In(w.Language), "timeout ${1:2s}")
+			w.Snippet(0, langquery.KindProperty, "every", locale.In(w.Language, everyText), "every ${1:5s}")
+			w.Snippet(1, langquery.KindProperty, "timeout", locale.In(w.Language, timeoutText), "timeout ${1:2s}")
 		}
 	}
 }
@@ -205,7 +206,7 @@ func (w *probeWriter) newSections(bare bool) {
 		if h.content != "" && !bare {
 			text += "\n" + shifted(h.content)
 		}
-		w.Snippet(rankOf(name)+2, langquery.KindSection, "[EVENT "+name+" …]", h.does.In(w.Language), text)
+		w.Snippet(rankOf(name)+2, langquery.KindSection, "[EVENT "+name+" …]", locale.In(w.Language, h.does), text)
 	}
 	w.newGauges(bare)
 }
@@ -227,11 +228,11 @@ func (w *probeWriter) below() {
 		forms = []content{{"Check", line}}
 	}
 	for _, f := range forms {
-		w.Snippet(0, langquery.KindKeyword, f.label, handlers[name].does.In(w.Language), f.text)
+		w.Snippet(0, langquery.KindKeyword, f.label, locale.In(w.Language, handlers[name].does), f.text)
 	}
 	if name == "docker" {
 		for _, meta := range metaNames {
-			w.Word(1, langquery.KindVariable, meta.name, "", meta.means.In(w.Language))
+			w.Word(1, langquery.KindVariable, meta.name, "", locale.In(w.Language, meta.means))
 		}
 	}
 	if w.parameters != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 var (
@@ -72,18 +73,18 @@ func (p *probePage) parameterText(s source.Span) string {
 	name := strings.TrimSpace(strings.TrimSuffix(strings.TrimPrefix(s.Of(p.text), "{{"), "}}"))
 	if p.parameters != nil {
 		if e, ok := p.parameters.Find(name); ok {
-			return isParameter.In(p.Language, render.Code(name), render.Code(e.Value))
+			return locale.In(p.Language, isParameter, render.Code(name), render.Code(e.Value))
 		}
 	}
-	return noParameter.In(p.Language, render.Code(name), render.Code(p.beside))
+	return locale.In(p.Language, noParameter, render.Code(name), render.Code(p.beside))
 }
 
 func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 	var s render.Sheet
 	switch {
 	case r.Gauge() && r.Name.Span.Contains(at):
-		s.Add(isGauge.In(p.Language, render.Code(r.Name.Text), p.valueUsers(r.Name.Text)))
-		s.Add(gaugeText.In(p.Language))
+		s.Add(locale.In(p.Language, isGauge, render.Code(r.Name.Text), p.valueUsers(r.Name.Text)))
+		s.Add(locale.In(p.Language, gaugeText))
 		return s.Hover(r.Name.Span)
 	case r.Name.Span.Contains(at):
 		s.Add(p.eventText(r.Name.Text))
@@ -94,14 +95,14 @@ func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 	}
 	for i, a := range r.Attributes {
 		if a.Span.Contains(at) {
-			s.Add(probeAttributes[r.Attributes[i-i%2].Text].In(p.Language))
+			s.Add(locale.In(p.Language, probeAttributes[r.Attributes[i-i%2].Text]))
 			return s.Hover(a.Span)
 		}
 	}
 	if r.Gauge() {
-		s.Add(gaugeText.In(p.Language))
+		s.Add(locale.In(p.Language, gaugeText))
 	} else {
-		s.Add(sectionText.In(p.Language, render.Code(p.component)))
+		s.Add(locale.In(p.Language, sectionText, render.Code(p.component)))
 	}
 	if r.Event.Span.Contains(at) {
 		return s.Hover(r.Event.Span)
@@ -113,11 +114,11 @@ func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 func (p *probePage) handlerText(name string) string {
 	h, ok := handlers[strings.ToLower(name)]
 	if !ok {
-		return unknownHandler.In(p.Language)
+		return locale.In(p.Language, unknownHandler)
 	}
-	text := isHandler.In(p.Language, render.Code(strings.ToLower(name))) + "\n\n" + h.does.In(p.Language)
+	text := locale.In(p.Language, isHandler, render.Code(strings.ToLower(name))) + "\n\n" + locale.In(p.Language, h.does)
 	if h.ours {
-		text += " " + unknownToOthers.In(p.Language)
+		text += " " + locale.In(p.Language, unknownToOthers)
 	}
 	return text
 }
@@ -136,7 +137,7 @@ func (p *probePage) contentHover(row, at int) (langquery.Hover, bool) {
 		}
 	}
 	if p.rows[header].Gauge() {
-		s.Add(gaugeText.In(p.Language))
+		s.Add(locale.In(p.Language, gaugeText))
 	} else if strings.EqualFold(word.Of(p.text), "that") {
 		s.Add(render.Named(p.Language, "THAT", thatText))
 		return s.Hover(word)

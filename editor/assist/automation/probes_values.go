@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 var (
@@ -50,15 +51,15 @@ func (p *probePage) rulesByQuantity() map[string][]string {
 // valueUsers says how many rules use a quantity.
 func (p *probePage) valueUsers(quantity string) string {
 	if n := len(p.rulesByQuantity()[quantity]); n > 0 {
-		return i18n.Count(p.Language, n, gaugeUsed, gaugeUsedN)
+		return locale.Count(p.Language, n, gaugeUsed, gaugeUsedN)
 	}
-	return gaugeUnused.In(p.Language)
+	return locale.In(p.Language, gaugeUnused)
 }
 
 // valueNames offers the quantities that rules use.
 func (w *probeWriter) valueNames() {
 	for name, rules := range w.rulesByQuantity() {
-		w.Word(0, langquery.KindVariable, name, rules[0], gaugeText.In(w.Language))
+		w.Word(0, langquery.KindVariable, name, rules[0], locale.In(w.Language, gaugeText))
 	}
 }
 
@@ -73,6 +74,6 @@ func (w *probeWriter) newGauges(bare bool) {
 		if !bare {
 			text += "\n" + shifted(gaugeContents[handler])
 		}
-		w.Snippet(4, langquery.KindSection, "[VALUE "+handler+" …]", gaugeText.In(w.Language), text)
+		w.Snippet(4, langquery.KindSection, "[VALUE "+handler+" …]", locale.In(w.Language, gaugeText), text)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Rollout is the language of rollout files.
@@ -74,7 +75,7 @@ func (Rollout) Complete(g langquery.Snapshot, file string, at int) langquery.Com
 	}
 	for rank, f := range rolloutForms {
 		if f.start != "" {
-			items.Word(rank, langquery.KindKeyword, f.start, f.form, f.does.In(g.Language))
+			items.Word(rank, langquery.KindKeyword, f.start, f.form, locale.In(g.Language, f.does))
 		}
 	}
 	return items.Completion()
@@ -145,22 +146,22 @@ func (p *project) typeText(name string) string {
 	var s render.Sheet
 	switch c, f := graph.Component(name), graph.Facet(name); {
 	case c != nil:
-		s.Add(isComponent.In(p.Language, render.Code(name), render.Code(graph.Installer(c))))
+		s.Add(locale.In(p.Language, isComponent, render.Code(name), render.Code(graph.Installer(c))))
 		s.Add(render.Prose(c.Doc))
 	case f != nil:
-		s.Add(isFacet.In(p.Language, render.Code(name)))
+		s.Add(locale.In(p.Language, isFacet, render.Code(name)))
 		s.Add(render.Prose(f.Doc))
 	default:
-		return nobodyNames.In(p.Language, render.Code(name))
+		return locale.In(p.Language, nobodyNames, render.Code(name))
 	}
 	var members []string
 	for _, m := range rollout.Members(graph, name) {
 		members = append(members, m.Name)
 	}
 	if members != nil && !slices.Equal(members, []string{name}) {
-		s.Add(standsFor.In(p.Language, render.List(p.Language, members)))
+		s.Add(locale.In(p.Language, standsFor, render.List(p.Language, members)))
 	}
-	s.Add(i18n.Count(p.Language, rollout.CensusOf(p.Result.App).Of(name), hasInstances, hasInstancesN))
+	s.Add(locale.Count(p.Language, rollout.CensusOf(p.Result.App).Of(name), hasInstances, hasInstancesN))
 	return s.String()
 }
 

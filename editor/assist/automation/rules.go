@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Rules is the language of the rules that answer events.
@@ -185,7 +186,7 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	if !ok || len(p.Rule.Events)+len(p.Rule.Commands) == 0 {
 		return nil
 	}
-	lenses := []langquery.Lens{{Span: start.Span, Title: i18n.Count(g.Language, len(p.Rule.Commands), runsOne, runsMany)}}
+	lenses := []langquery.Lens{{Span: start.Span, Title: locale.Count(g.Language, len(p.Rule.Commands), runsOne, runsMany)}}
 	if len(p.Awaited) == 0 {
 		return lenses
 	}
@@ -196,13 +197,13 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 			ours++
 		}
 	}
-	l := langquery.Lens{Span: start.Span, Title: raisedNever.In(g.Language)}
+	l := langquery.Lens{Span: start.Span, Title: locale.In(g.Language, raisedNever)}
 	switch {
 	case probes > 0:
-		l.Title = i18n.Count(g.Language, probes, raisedBy, raisedByN)
+		l.Title = locale.Count(g.Language, probes, raisedBy, raisedByN)
 		l.Command, l.At, l.Arg = "roboconf.showReferences", p.Awaited[0].Span.Start, p.Awaited[0].Text
 	case ours == len(p.Awaited):
-		l.Title = byPlatform.In(g.Language)
+		l.Title = locale.In(g.Language, byPlatform)
 	}
 	return append(lenses, l)
 }

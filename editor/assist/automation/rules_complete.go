@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // ruleWriter collects the completions in a rule.
@@ -103,8 +104,8 @@ func (w *ruleWriter) start() {
 	}
 	text := "rule \"" + esc(name) + "\"\nwhen\n\t${1:" + esc(w.likelyEvent()) +
 		"}\nthen\n\t${2:" + esc(w.likelyCommand()) + "}\nend\n"
-	w.Snippet(0, langquery.KindRule, "rule", wholeRule.In(w.Language), text)
-	w.Add(1, langquery.Item{Label: "rule \"" + name + "\"", Kind: langquery.KindKeyword, Doc: keywords["rule"].In(w.Language)})
+	w.Snippet(0, langquery.KindRule, "rule", locale.In(w.Language, wholeRule), text)
+	w.Add(1, langquery.Item{Label: "rule \"" + name + "\"", Kind: langquery.KindKeyword, Doc: locale.In(w.Language, keywords["rule"])})
 }
 
 // likelyEvent returns an event for which no rule waits yet, if there is one.
@@ -192,7 +193,7 @@ func (w *ruleWriter) manners() {
 			text += "${2:" + esc(graph.Components()[0].Name) + "}"
 		}
 		if key, _, _ := strings.Cut(name, ":"); !given[key] {
-			w.Snippet(rank+1, langquery.KindProperty, name, attributes[name].does.In(w.Language), text)
+			w.Snippet(rank+1, langquery.KindProperty, name, locale.In(w.Language, attributes[name].does), text)
 		}
 	}
 	w.next(rule.KeywordWhen, "when", "when\n\t${1:"+esc(w.likelyEvent())+"}\nthen\n\t${2:"+esc(w.likelyCommand())+"}\nend\n")
@@ -219,10 +220,10 @@ func (w *ruleWriter) next(kind rule.PartKind, word, text string) {
 		return
 	}
 	if strings.TrimSpace(w.text[w.Replace.End:]) != "" {
-		w.Word(0, langquery.KindKeyword, word, "", keywords[word].In(w.Language))
+		w.Word(0, langquery.KindKeyword, word, "", locale.In(w.Language, keywords[word]))
 		return
 	}
-	w.Snippet(0, langquery.KindKeyword, word, keywords[word].In(w.Language), text)
+	w.Snippet(0, langquery.KindKeyword, word, locale.In(w.Language, keywords[word]), text)
 }
 
 // waits offers events, the keywords between them, and the keyword after them.
@@ -242,7 +243,7 @@ func (w *ruleWriter) waits() {
 		!strings.EqualFold(last(behind), "instance"):
 		for _, word := range []string{"and", "or"} {
 			if len(events) > 0 {
-				w.Snippet(0, langquery.KindKeyword, word, keywords[word].In(w.Language), word+" ${1:"+esc(events[0].Label)+"}")
+				w.Snippet(0, langquery.KindKeyword, word, locale.In(w.Language, keywords[word]), word+" ${1:"+esc(events[0].Label)+"}")
 			}
 		}
 	default:
@@ -252,7 +253,7 @@ func (w *ruleWriter) waits() {
 		w.conditions()
 	}
 	if n == 0 && !w.Rule.PerInstance && len(events) > 0 {
-		w.Snippet(2, langquery.KindKeyword, "for each instance", keywords["for each instance"].In(w.Language), "for each instance ${1:"+esc(events[0].Label)+"}")
+		w.Snippet(2, langquery.KindKeyword, "for each instance", locale.In(w.Language, keywords["for each instance"]), "for each instance ${1:"+esc(events[0].Label)+"}")
 	}
 	if when, _ := w.Find(rule.KeywordWhen); strings.TrimSpace(w.text[min(when.Span.End, w.word):w.word]) != "" {
 		w.next(rule.KeywordThen, "then", "then\n\t${1:"+esc(w.likelyCommand())+"}\nend\n")
@@ -282,7 +283,7 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 		if but[e] {
 			continue
 		}
-		item := langquery.Item{Label: name, Kind: langquery.KindEvent, Detail: byPlatform.In(w.Language), Doc: platform[name].In(w.Language), Text: e}
+		item := langquery.Item{Label: name, Kind: langquery.KindEvent, Detail: locale.In(w.Language, byPlatform), Doc: locale.In(w.Language, platform[name]), Text: e}
 		if has {
 			item.Text, item.Snippet = name+"(${1:"+argument+"})", true
 		}
@@ -318,6 +319,6 @@ func (w *ruleWriter) runs() {
 		}
 		w.Word(rank, langquery.KindCommand, s.name, s.file, w.summary(s.name))
 	}
-	w.Word(1, langquery.KindCommand, rule.Repair, "", repair.In(w.Language))
+	w.Word(1, langquery.KindCommand, rule.Repair, "", locale.In(w.Language, repair))
 	w.next(rule.KeywordEnd, "end", "end\n")
 }

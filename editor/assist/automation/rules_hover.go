@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // keywords describes the keywords of rules.
@@ -51,13 +52,13 @@ func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	case rule.KeywordRule, rule.KeywordWhen, rule.KeywordThen, rule.KeywordEnd, rule.Joint:
 		s.Add(render.Named(g.Language, strings.ToLower(text), keywords[strings.ToLower(text)]))
 	case rule.PerInstance:
-		s.Add(keywords["for each instance"].In(g.Language))
+		s.Add(locale.In(g.Language, keywords["for each instance"]))
 	case rule.Name:
 		s.Add(p.ruleText(p.File))
 	case rule.Attribute:
 		s.Add(render.Named(g.Language, x.Key, attributes[x.Key].does))
 	case rule.Unrecognized:
-		s.Add(notAttribute.In(g.Language))
+		s.Add(locale.In(g.Language, notAttribute))
 	case rule.Event:
 		s.Add(p.eventText(text))
 	case rule.Command:
@@ -74,12 +75,12 @@ func (p *rulePage) runText(at int) string {
 		switch {
 		case !c.Span.Contains(at):
 		case c.Text == rule.Repair:
-			return repair.In(p.Language)
+			return locale.In(p.Language, repair)
 		default:
 			return p.commandText(c.Text)
 		}
 	}
-	return withText.In(p.Language)
+	return locale.In(p.Language, withText)
 }
 
 // eventText describes an event: the probes that raise it and the rules that wait for it.
@@ -89,9 +90,9 @@ func (p *project) eventText(event string) string {
 	}
 	name := rule.BareEvent(event)
 	var s render.Sheet
-	s.Add(isEvent.In(p.Language, render.Code(event)))
+	s.Add(locale.In(p.Language, isEvent, render.Code(event)))
 	if means, ok := platform[name]; ok {
-		s.Add(raisedByUs.In(p.Language) + " " + means.In(p.Language))
+		s.Add(locale.In(p.Language, raisedByUs) + " " + locale.In(p.Language, means))
 	}
 	var components []string
 	for _, m := range p.raised()[name] {
@@ -99,21 +100,21 @@ func (p *project) eventText(event string) string {
 	}
 	switch {
 	case len(components) > 0:
-		s.Add(raisedIn.In(p.Language, render.List(p.Language, components)))
+		s.Add(locale.In(p.Language, raisedIn, render.List(p.Language, components)))
 	case !rule.Raised(event):
-		s.Add(neverRaised.In(p.Language))
+		s.Add(locale.In(p.Language, neverRaised))
 	}
 	var rules []string
 	for _, r := range p.awaited()[name] {
 		rules = append(rules, ruleName(r))
 	}
 	if len(rules) > 0 {
-		s.Add(awaitedBy.In(p.Language, render.List(p.Language, rules)))
+		s.Add(locale.In(p.Language, awaitedBy, render.List(p.Language, rules)))
 	} else {
-		s.Add(awaitedNever.In(p.Language))
+		s.Add(locale.In(p.Language, awaitedNever))
 	}
 	if files := p.watchers(name); len(files) > 0 {
-		s.Add(watchedIn.In(p.Language, render.List(p.Language, files)))
+		s.Add(locale.In(p.Language, watchedIn, render.List(p.Language, files)))
 	}
 	return s.String()
 }
@@ -121,7 +122,7 @@ func (p *project) eventText(event string) string {
 // ruleText describes a rule.
 func (p *project) ruleText(f *rule.File) string {
 	var s render.Sheet
-	s.Add(isRule.In(p.Language, render.Code(ruleName(f))) + " (" + render.Code(path.Base(f.Name)) + ")")
+	s.Add(locale.In(p.Language, isRule, render.Code(ruleName(f))) + " (" + render.Code(path.Base(f.Name)) + ")")
 	joint := ", "
 	if f.Rule.Any {
 		joint = " | "
@@ -134,10 +135,10 @@ func (p *project) ruleText(f *rule.File) string {
 		commands = append(commands, render.Code(c.Text))
 	}
 	if len(events) > 0 {
-		s.Add(waitsFor.In(p.Language, strings.Join(events, joint)))
+		s.Add(locale.In(p.Language, waitsFor, strings.Join(events, joint)))
 	}
 	if len(commands) > 0 {
-		s.Add(runsThese.In(p.Language, strings.Join(commands, ", ")))
+		s.Add(locale.In(p.Language, runsThese, strings.Join(commands, ", ")))
 	}
 	return s.String()
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // scaleLines describes the lines of a scale rule.
@@ -51,9 +52,9 @@ func (p *project) measured() map[string][]string {
 // quantityText says which probes measure a quantity.
 func (p *project) quantityText(name string) string {
 	if components := p.measured()[name]; len(components) > 0 {
-		return measuredIn.In(p.Language, render.List(p.Language, components), render.Code(name))
+		return locale.In(p.Language, measuredIn, render.List(p.Language, components), render.Code(name))
 	}
-	return neverMeasured.In(p.Language, render.Code(name))
+	return locale.In(p.Language, neverMeasured, render.Code(name))
 }
 
 // scaleText describes a line of a scale rule.
@@ -99,7 +100,7 @@ func (w *ruleWriter) wordsBefore() []string {
 func (w *ruleWriter) scaleRule() {
 	if quantity, component, ok := w.likelyReading(); ok && strings.TrimSpace(w.text[w.Replace.End:]) == "" {
 		least := max(1, w.countOf(component))
-		w.Snippet(2, langquery.KindRule, rule.KeyScale, scaleLines[rule.KeyScale].In(w.Language),
+		w.Snippet(2, langquery.KindRule, rule.KeyScale, locale.In(w.Language, scaleLines[rule.KeyScale]),
 			"scale ${1:"+esc(component)+"} between ${2:"+strconv.Itoa(least)+"} and ${3:"+strconv.Itoa(3*least)+
 				"} to keep ${4:"+esc(quantity)+"} at ${5:100}")
 	}
@@ -120,10 +121,10 @@ func (w *ruleWriter) scales() {
 			w.scaleRule()
 			return
 		}
-		w.Snippet(0, langquery.KindProperty, rule.KeyMinimum, scaleLines[rule.KeyMinimum].In(w.Language),
+		w.Snippet(0, langquery.KindProperty, rule.KeyMinimum, locale.In(w.Language, scaleLines[rule.KeyMinimum]),
 			"at least ${1:"+strconv.Itoa(min(s.Min+1, s.Max))+"} from ${2:08:00} to ${3:18:00} on ${4:Mon-Fri}")
 		if s.ShrinkAfter == 0 {
-			w.Snippet(1, langquery.KindProperty, rule.KeyShrink, scaleLines[rule.KeyShrink].In(w.Language),
+			w.Snippet(1, langquery.KindProperty, rule.KeyShrink, locale.In(w.Language, scaleLines[rule.KeyShrink]),
 				"shrink after ${1:10m}")
 		}
 		return
@@ -168,7 +169,7 @@ func (w *ruleWriter) conditions() {
 			text, possible = "all ${1:"+esc(event)+"}", !rule.IsPlatform(event)
 		}
 		if possible {
-			w.Snippet(3, langquery.KindKeyword, string(a), does.In(w.Language), text)
+			w.Snippet(3, langquery.KindKeyword, string(a), locale.In(w.Language, does), text)
 		}
 	}
 }
@@ -217,6 +218,6 @@ func (w *ruleWriter) parameters(name string) {
 		}
 	}
 	if len(list) > 0 {
-		w.Snippet(0, langquery.KindKeyword, "with", withText.In(w.Language), "with "+strings.Join(list, ", "))
+		w.Snippet(0, langquery.KindKeyword, "with", locale.In(w.Language, withText), "with "+strings.Join(list, ", "))
 	}
 }

@@ -3,12 +3,15 @@ package graph
 import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 )
 
-func (p *page) say(text i18n.Text, args ...any) string { return text.In(p.Language, args...) }
+func (p *page) say(text i18n.Text, args ...any) string { return locale.In(p.Language, text, args...) }
 
 // count returns a text with a number: one is the singular, many contains %d.
-func (p *page) count(n int, one, many i18n.Text) string { return i18n.Count(p.Language, n, one, many) }
+func (p *page) count(n int, one, many i18n.Text) string {
+	return locale.Count(p.Language, n, one, many)
+}
 
 func code(s string) string { return render.Code(s) }
 

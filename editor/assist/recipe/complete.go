@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Complete returns environment variables of the recipe, parameters of a class, or tags of a template.
@@ -175,7 +176,7 @@ func (p *page) inTag(at int) (langquery.Completion, bool) {
 	sigil := strings.TrimSpace(p.text[open+len("{{") : start])
 	switch {
 	case sigil == "/" && scope != "":
-		items.Word(0, langquery.KindProperty, scope, "", tags[scope].In(p.Language))
+		items.Word(0, langquery.KindProperty, scope, "", locale.In(p.Language, tags[scope]))
 	case sigil == "/" || sigil == ">":
 	case p.lang == recipe.Config && inside[scope] == nil, p.lang == recipe.Config && scope == "":
 		p.configNames(items, around, sigil)
@@ -212,7 +213,7 @@ func (p *page) namesIn(items *render.Items, scope, sigil string) {
 	}
 	for _, name := range list {
 		first, _, _ := strings.Cut(name, ".")
-		items.Word(0, langquery.KindProperty, name, "", tags[first].In(p.Language))
+		items.Word(0, langquery.KindProperty, name, "", locale.In(p.Language, tags[first]))
 	}
 	if scope == "imports" && sigil != "#" && sigil != "^" {
 		for _, prefix := range p.prefixes() {

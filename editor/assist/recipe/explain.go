@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // constants describes the variables that every recipe gets (PL-35, PL-37, PL-41).
@@ -54,27 +55,27 @@ var (
 // describe describes the meaning of a name.
 func (p *page) describe(s *render.Sheet, m recipe.Meaning) {
 	lang := p.Language
-	instance := numberText.In(lang, m.Index)
+	instance := locale.In(lang, numberText, m.Index)
 	if m.Index == recipe.Any {
-		instance = anyText.In(lang)
+		instance = locale.In(lang, anyText)
 	}
 	switch m.Role {
 	case recipe.Own:
-		s.Add(ownText.In(lang, m.Local, render.Code(p.component.Name)))
+		s.Add(locale.In(lang, ownText, m.Local, render.Code(p.component.Name)))
 	case recipe.Ancestor:
-		s.Add(aboveText.In(lang, m.Local, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, aboveText, m.Local, render.Code(m.Prefix)))
 	case recipe.Size:
-		s.Add(sizeText.In(lang, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, sizeText, render.Code(m.Prefix)))
 	case recipe.Path:
-		s.Add(pathText.In(lang, instance, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, pathText, instance, render.Code(m.Prefix)))
 	case recipe.Imported:
-		s.Add(importedText.In(lang, m.Local, instance, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, importedText, m.Local, instance, render.Code(m.Prefix)))
 	case recipe.Changed:
-		s.Add(changedText.In(lang, m.Local))
+		s.Add(locale.In(lang, changedText, m.Local))
 	case recipe.Constant:
 		s.Add(render.Named(lang, m.Local, constants[m.Local]))
 	case recipe.Section:
-		s.Add(sectionText.In(lang, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, sectionText, render.Code(m.Prefix)))
 		s.Add(p.answered(m.Prefix))
 	case recipe.Context:
 		if name, _, _ := strings.Cut(m.Local, "."); tags[name] != "" {
@@ -82,23 +83,23 @@ func (p *page) describe(s *render.Sheet, m recipe.Meaning) {
 		}
 	}
 	if !m.Known && (m.Role == recipe.Imported || m.Role == recipe.Ancestor) {
-		s.Add(notExported.In(lang))
+		s.Add(locale.In(lang, notExported))
 		return
 	}
 	if m.Role == recipe.Size || m.Role == recipe.Path || m.Role == recipe.Imported {
 		s.Add(p.answered(m.Prefix))
 	}
 	if sample := p.sample(m); sample != "" {
-		s.Add(exampleText.In(lang, render.Code(sample)))
+		s.Add(locale.In(lang, exampleText, render.Code(sample)))
 	}
 }
 
 // answered lists the instances that satisfy an import.
 func (p *page) answered(prefix string) string {
 	if paths := p.answers(prefix); len(paths) > 0 {
-		return answeredBy.In(p.Language, render.List(p.Language, paths))
+		return locale.In(p.Language, answeredBy, render.List(p.Language, paths))
 	}
-	return answeredNone.In(p.Language)
+	return locale.In(p.Language, answeredNone)
 }
 
 // doc returns a short description of a name for a list.
@@ -130,7 +131,7 @@ func (Script) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 		p.describe(&s, p.names.Decode(u.Name))
 		for _, name := range read.Sets {
 			if name == u.Name {
-				s.Add(setHere.In(g.Language))
+				s.Add(locale.In(g.Language, setHere))
 			}
 		}
 		return s.Hover(u.Span)
@@ -211,14 +212,14 @@ var (
 func (p *page) parameterText(name string) string {
 	switch name {
 	case stateParam:
-		return stateText.In(p.Language)
+		return locale.In(p.Language, stateText)
 	case diffParam:
-		return diffText.In(p.Language)
+		return locale.In(p.Language, diffText)
 	}
 	bare := strings.TrimPrefix(name, "$")
 	for _, prefix := range p.prefixes() {
 		if parameterOf(prefix) == bare {
-			return hashText.In(p.Language, render.Code(prefix)) + "\n\n" + p.answered(prefix)
+			return locale.In(p.Language, hashText, render.Code(prefix)) + "\n\n" + p.answered(prefix)
 		}
 	}
 	for _, local := range p.names.Own {
@@ -226,7 +227,7 @@ func (p *page) parameterText(name string) string {
 			return p.doc(recipe.Mangle(local))
 		}
 	}
-	return notByUs.In(p.Language)
+	return locale.In(p.Language, notByUs)
 }
 
 // parameterOf returns the parameter for a prefix or a local name (PL-52, PL-53).
@@ -241,7 +242,7 @@ func (p *page) parameterHover(at int) (langquery.Hover, bool) {
 	for _, x := range class.Parameters {
 		if word.Of(p.text) == x.Name {
 			var s render.Sheet
-			s.Add(parameterIs.In(p.Language, render.Code(x.Name), p.parameterText(x.Name)))
+			s.Add(locale.In(p.Language, parameterIs, render.Code(x.Name), p.parameterText(x.Name)))
 			return s.Hover(word)
 		}
 	}

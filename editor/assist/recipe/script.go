@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Script is the language of the files of recipes: scripts, templates, manifests.
@@ -220,7 +221,7 @@ func (Script) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 		return nil
 	}
 	n := len(p.instances())
-	return []langquery.Lens{{Span: render.Line(p.text, 0), Title: i18n.Count(g.Language, n, runsOn, runsOnN, p.component.Name)}}
+	return []langquery.Lens{{Span: render.Line(p.text, 0), Title: locale.Count(g.Language, n, runsOn, runsOnN, p.component.Name)}}
 }
 
 // relative returns the path of the file in the folder of its recipe.

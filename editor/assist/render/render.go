@@ -10,11 +10,12 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Named returns a description of a word: the word, a colon, the description.
 func Named(lang diag.Language, word string, does i18n.Text) string {
-	return i18n.Text("%s: %s").In(lang, Code(word), does.In(lang))
+	return locale.In(lang, "%s: %s", Code(word), locale.In(lang, does))
 }
 
 // Code puts a name between back quotes, for Markdown.
@@ -36,7 +37,7 @@ func List(lang diag.Language, names []string) string {
 	var b strings.Builder
 	for i, name := range names {
 		if i == Most {
-			b.WriteString(" " + i18n.Text("and %d more").In(lang, len(names)-i))
+			b.WriteString(" " + locale.In(lang, "and %d more", len(names)-i))
 			break
 		}
 		if i > 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/page"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Check is the language of .roboconf/check, which configures the checks of the application (DIA-41, DIA-42).
@@ -52,7 +53,7 @@ func (Check) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 	switch {
 	case !known:
 		for rank, l := range levels {
-			items.Word(rank, langquery.KindValue, l.name, "", l.means.In(g.Language))
+			items.Word(rank, langquery.KindValue, l.name, "", locale.In(g.Language, l.means))
 		}
 	case k.fallback != "":
 		items.Word(0, langquery.KindValue, k.fallback, "", "")
@@ -122,11 +123,11 @@ func (Check) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	out.Add("**" + string(code) + "**")
 	out.Add(why(code, g.Language))
 	if code.Ours() {
-		out.Add(usualLevel.In(g.Language, render.Code(diag.Lookup(code).Level.String())))
+		out.Add(locale.In(g.Language, usualLevel, render.Code(diag.Lookup(code).Level.String())))
 	} else {
-		out.Add(fixedLevel.In(g.Language))
+		out.Add(locale.In(g.Language, fixedLevel))
 	}
-	out.Add(i18n.Count(g.Language, s.found()[code], foundNow, foundNowN))
+	out.Add(locale.Count(g.Language, s.found()[code], foundNow, foundNowN))
 	return out.Hover(s.place())
 }
 
@@ -154,7 +155,7 @@ func (Check) Hints(g langquery.Snapshot, file string, in source.Span) (hints []l
 		if n == 0 || e.KeySpan.Start > in.End || e.ValueSpan.End < in.Start || !strings.HasPrefix(e.Key, "X_") {
 			continue
 		}
-		hints = append(hints, langquery.Hint{At: max(e.KeySpan.End, e.ValueSpan.End), Text: i18n.Count(g.Language, n, foundNow, foundNowN), Left: true})
+		hints = append(hints, langquery.Hint{At: max(e.KeySpan.End, e.ValueSpan.End), Text: locale.Count(g.Language, n, foundNow, foundNowN), Left: true})
 	}
 	return hints
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Descriptor is the language of descriptor/application.properties.
@@ -207,7 +208,7 @@ func (s spot) exportHover() (langquery.Hover, bool) {
 			continue
 		}
 		var out render.Sheet
-		out.Add(exportText.In(s.Language, render.Code(e.Variable), render.Code(s.Value(load.KeyExportsPrefix)+"."+e.Alias)))
+		out.Add(locale.In(s.Language, exportText, render.Code(e.Variable), render.Code(s.Value(load.KeyExportsPrefix)+"."+e.Alias)))
 		prefix, _ := model.SplitName(e.Variable)
 		graph := s.Result.App.Graph
 		if c := graph.Component(prefix); c != nil {
@@ -215,9 +216,9 @@ func (s spot) exportHover() (langquery.Hover, bool) {
 				switch {
 				case v.Name != e.Variable:
 				case v.Value.Set:
-					out.Add(exportValue.In(s.Language, render.Code(v.Value.Text)))
+					out.Add(locale.In(s.Language, exportValue, render.Code(v.Value.Text)))
 				default:
-					out.Add(exportNone.In(s.Language))
+					out.Add(locale.In(s.Language, exportNone))
 				}
 			}
 			out.Add(render.Prose(c.Doc))

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/recipe"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Instructions is the language of instructions.properties, the recipe of the installer "file" (PL-60).
@@ -74,7 +75,7 @@ func (s spot) otherVerbs(items *render.Items) {
 	arrow := strings.Contains(s.entry.Value, "->")
 	for _, v := range []string{"move", "copy"} {
 		if arrow && s.entry.Key == strings.ToLower(s.entry.Key) {
-			items.Word(0, langquery.KindProperty, parts[0]+"."+parts[1]+"."+v, "", verbTexts[v].does.In(s.Language))
+			items.Word(0, langquery.KindProperty, parts[0]+"."+parts[1]+"."+v, "", locale.In(s.Language, verbTexts[v].does))
 		}
 	}
 }
@@ -102,16 +103,16 @@ func (s spot) parameters(items *render.Items) {
 		suffix = " -> ${1:target}"
 	}
 	if strings.EqualFold(name, "download") && !target {
-		items.Snippet(0, langquery.KindText, "https://", verbTexts["download"].does.In(s.Language), "https://${1:example.org/file.zip}")
+		items.Snippet(0, langquery.KindText, "https://", locale.In(s.Language, verbTexts["download"].does), "https://${1:example.org/file.zip}")
 		return
 	}
 	if target {
 		return
 	}
 	for _, f := range s.siblings() {
-		items.Add(0, langquery.Item{Label: f, Kind: langquery.KindFile, Detail: fileBeside.In(s.Language), Text: render.Escape(f) + suffix, Snippet: true})
+		items.Add(0, langquery.Item{Label: f, Kind: langquery.KindFile, Detail: locale.In(s.Language, fileBeside), Text: render.Escape(f) + suffix, Snippet: true})
 	}
-	items.Add(1, langquery.Item{Label: "roboconf_tmp_file", Kind: langquery.KindFile, Detail: fetched.In(s.Language), Text: "roboconf_tmp_file" + suffix, Snippet: true})
+	items.Add(1, langquery.Item{Label: "roboconf_tmp_file", Kind: langquery.KindFile, Detail: locale.In(s.Language, fetched), Text: "roboconf_tmp_file" + suffix, Snippet: true})
 }
 
 // siblings returns the other files of the recipe, relative to its folder.
@@ -140,7 +141,7 @@ func (Instructions) Hover(g langquery.Snapshot, file string, at int) (langquery.
 			out.Add(render.Named(g.Language, i.Verb, v.does))
 		}
 		if slices.Contains(recipe.Actions, i.Action) && i.Position > 0 {
-			out.Add(phaseText.In(g.Language, i.Position, render.Code(i.Action)))
+			out.Add(locale.In(g.Language, phaseText, i.Position, render.Code(i.Action)))
 		}
 		return out.Hover(s.place())
 	}

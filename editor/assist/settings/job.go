@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Job is the language of scheduler/NAME.properties, which runs a command at certain times.
@@ -58,7 +59,7 @@ func (Job) Complete(g langquery.Snapshot, file string, at int) langquery.Complet
 		}
 	case job.KeyCron:
 		for rank, t := range times {
-			items.Word(rank, langquery.KindValue, t.cron, t.means.In(g.Language), "")
+			items.Word(rank, langquery.KindValue, t.cron, locale.In(g.Language, t.means), "")
 		}
 	default:
 		for rank, v := range k.values {

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/probe"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Parameters is the language of Component.measures.properties, the parameters of a probe (PRB-15).
@@ -82,10 +83,10 @@ func (Parameters) Hover(g langquery.Snapshot, file string, at int) (langquery.Ho
 		return langquery.Hover{}, false
 	}
 	var out render.Sheet
-	out.Add(isOne.In(g.Language, render.Code(s.entry.Key), render.Code(s.entry.Value)))
+	out.Add(locale.In(g.Language, isOne, render.Code(s.entry.Key), render.Code(s.entry.Value)))
 	measures, mentions := s.mentions()
 	if len(mentions[s.entry.Key]) == 0 {
-		out.Add(unused.In(g.Language, render.Code(measures)))
+		out.Add(locale.In(g.Language, unused, render.Code(measures)))
 		return out.Hover(s.place())
 	}
 	var lines []string
@@ -94,7 +95,7 @@ func (Parameters) Hover(g langquery.Snapshot, file string, at int) (langquery.Ho
 			lines = append(lines, line)
 		}
 	}
-	out.Add(usedIn.In(g.Language, render.Code(measures)))
+	out.Add(locale.In(g.Language, usedIn, render.Code(measures)))
 	out.Add("```\n" + strings.Join(lines, "\n") + "\n```")
 	return out.Hover(s.place())
 }
@@ -112,7 +113,7 @@ func (Parameters) Lenses(g langquery.Snapshot, file string) (lenses []langquery.
 	}
 	_, mentions := s.mentions()
 	for _, e := range s.Entries {
-		lenses = append(lenses, langquery.Lens{Span: e.KeySpan, Title: i18n.Count(g.Language, len(mentions[e.Key]), timesOne, timesMany)})
+		lenses = append(lenses, langquery.Lens{Span: e.KeySpan, Title: locale.Count(g.Language, len(mentions[e.Key]), timesOne, timesMany)})
 	}
 	return lenses
 }

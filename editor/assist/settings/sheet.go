@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // key describes a key of a file.
@@ -38,9 +39,9 @@ type key struct {
 // text returns the description of the key.
 func (k key) text(lang diag.Language) string {
 	if k.arg == "" {
-		return k.does.In(lang)
+		return locale.In(lang, k.does)
 	}
-	return k.does.In(lang, k.arg)
+	return locale.In(lang, k.does, k.arg)
 }
 
 // sheet is a properties file with the application around it.
@@ -284,22 +285,22 @@ var (
 
 // about describes a key.
 func (s *sheet) about(out *render.Sheet, k key, written string) {
-	out.Add(isKey.In(s.Language, render.Code(written)))
+	out.Add(locale.In(s.Language, isKey, render.Code(written)))
 	if k.legacy == written && k.legacy != "" {
-		out.Add(isLegacy.In(s.Language, render.Code(k.name)))
+		out.Add(locale.In(s.Language, isLegacy, render.Code(k.name)))
 	}
 	out.Add(k.text(s.Language))
 	if k.required {
-		out.Add(isNeeded.In(s.Language))
+		out.Add(locale.In(s.Language, isNeeded))
 	}
 	if k.fallback != "" {
-		out.Add(otherwise.In(s.Language, render.Code(k.fallback)))
+		out.Add(locale.In(s.Language, otherwise, render.Code(k.fallback)))
 	}
 	if len(k.values) > 0 {
-		out.Add(oneOf.In(s.Language, render.List(s.Language, k.values)))
+		out.Add(locale.In(s.Language, oneOf, render.List(s.Language, k.values)))
 	}
 	if k.secret {
-		out.Add(isSecret.In(s.Language))
+		out.Add(locale.In(s.Language, isSecret))
 	}
 }
 
@@ -323,7 +324,7 @@ func (s spot) values(items *render.Items, k key) {
 	if k.secret {
 		for rank, form := range []string{"secret:name", "env:NAME", "file:PATH"} {
 			scheme, name, _ := strings.Cut(form, ":")
-			items.Snippet(rank, langquery.KindValue, "${"+form+"}", isSecret.In(s.Language), "\\${"+scheme+":${1:"+name+"}\\}")
+			items.Snippet(rank, langquery.KindValue, "${"+form+"}", locale.In(s.Language, isSecret), "\\${"+scheme+":${1:"+name+"}\\}")
 		}
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Target is the language of target definitions, the properties in the folder of a machine.
@@ -128,10 +129,10 @@ func (Target) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	case k.name == "handler":
 		for rank, h := range targetkeys.Handlers {
 			if !h.Refused {
-				items.Word(rank, langquery.KindValue, h.Name, "", h.Does.In(g.Language))
+				items.Word(rank, langquery.KindValue, h.Name, "", locale.In(g.Language, h.Does))
 			}
 			if h.Alias != "" {
-				items.Word(rank, langquery.KindValue, h.Alias, "", h.Does.In(g.Language))
+				items.Word(rank, langquery.KindValue, h.Alias, "", locale.In(g.Language, h.Does))
 			}
 		}
 	case k.name == "id":
@@ -183,7 +184,7 @@ func (Target) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 	}
 	s.about(&out, k, s.entry.Key)
 	if _, counts := find(s.targetKeys(), s.entry.Key); !counts && s.handler() != "" && !s.continues(k) {
-		out.Add(otherWay.In(g.Language, render.Code(s.handler())))
+		out.Add(locale.In(g.Language, otherWay, render.Code(s.handler())))
 	}
 	return out.Hover(s.place())
 }
@@ -198,11 +199,11 @@ func (s *sheet) continues(k key) bool {
 func (s *sheet) handlerText(out *render.Sheet) {
 	h, known := targetkeys.Find(s.handler())
 	if !known {
-		out.Add(noHandler.In(s.Language, render.Code(s.Value("handler"))))
+		out.Add(locale.In(s.Language, noHandler, render.Code(s.Value("handler"))))
 		return
 	}
-	out.Add(isHandler.In(s.Language, render.Code(s.handler())))
-	out.Add(h.Does.In(s.Language))
+	out.Add(locale.In(s.Language, isHandler, render.Code(s.handler())))
+	out.Add(locale.In(s.Language, h.Does))
 	var missing []string
 	for _, k := range s.targetKeys() {
 		if k.required && !s.has(k.name) && !s.has(k.legacy) {
@@ -210,7 +211,7 @@ func (s *sheet) handlerText(out *render.Sheet) {
 		}
 	}
 	if len(missing) > 0 {
-		out.Add(needsOthers.In(s.Language, render.List(s.Language, missing)))
+		out.Add(locale.In(s.Language, needsOthers, render.List(s.Language, missing)))
 	}
 }
 
@@ -222,7 +223,7 @@ func (Target) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	}
 	component := path.Base(path.Dir(file))
 	n := len(s.instancesOf(component))
-	title := i18n.Count(g.Language, n, makesOne, makesMany, component)
+	title := locale.Count(g.Language, n, makesOne, makesMany, component)
 	at := s.Entries[0].KeySpan
 	if e, ok := s.Find("id"); ok {
 		at = e.KeySpan

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -31,14 +32,14 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 	caller := api.Caller{
 		Name: cmp.Or(given.Name, c.Caller.Name), Confirmed: cmp.Or(given.Confirmed, c.Caller.Confirmed),
 		Interactive: given.Interactive || c.Caller.Interactive, Protected: given.Protected || c.Caller.Protected,
-		Timeout: cmp.Or(given.Timeout, c.Caller.Timeout),
+		Timeout: cmp.Or(given.Timeout, c.Caller.Timeout), Texts: true,
 	}
 	request := Request{route.Endpoint, c.Application, &q}
 	decode := func(text json.RawMessage) error {
 		var value V
 		if part, raw := any(&value).(*api.Bytes); raw {
 			*part = api.Bytes(text)
-		} else if err := json.Unmarshal(text, &value); err != nil {
+		} else if err := i18n.Unmarshal(text, &value); err != nil {
 			return fmt.Errorf("read the response to %s: %w", route, err)
 		}
 		return take(value)

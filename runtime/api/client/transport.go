@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -157,7 +158,7 @@ func values(body io.Reader, take Take) error {
 		line := in.Bytes()
 		if bytes.HasPrefix(line, []byte(`{"error":`)) { // no value begins with this field
 			e := api.Error{Code: api.ErrRefused.Code} // older managers send none
-			if err := json.Unmarshal(line, &e); err != nil {
+			if err := i18n.Unmarshal(line, &e); err != nil {
 				return fmt.Errorf("read the response: %w", err)
 			}
 			return &e

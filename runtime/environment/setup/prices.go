@@ -12,8 +12,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"
@@ -156,7 +156,7 @@ func (a Application) describeQuote(q quote) []string {
 }
 
 func (a Application) describeBill(q quote, b price.Bill) string {
-	machines := i18n.Count(a.Language, len(q.machines), "%d machine", "%d machines")
+	machines := locale.Count(a.Language, len(q.machines), "%d machine", "%d machines")
 	hour, month := fmt.Sprintf("%.3f %s", b.During(time.Hour), b.Currency), fmt.Sprintf("%.2f %s", b.Month, b.Currency)
 	switch {
 	case q.modelErr != nil:

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -147,7 +148,9 @@ func (a Application) mistake(topic target.Topic, text i18n.Text, args ...any) *M
 	return &Mistake{Topic: topic, text: a.say(text, args...)}
 }
 
-func (a Application) say(text i18n.Text, args ...any) string { return text.In(a.Language, args...) }
+func (a Application) say(text i18n.Text, args ...any) string {
+	return locale.In(a.Language, text, args...)
+}
 
 func (a Application) errorf(text i18n.Text, args ...any) error {
 	return errors.New(a.say(text, args...))

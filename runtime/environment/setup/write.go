@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -114,7 +115,7 @@ type text struct {
 	lang diag.Language
 }
 
-func (t *text) comment(line i18n.Text, args ...any) { t.remark(line.In(t.lang, args...)) }
+func (t *text) comment(line i18n.Text, args ...any) { t.remark(locale.In(t.lang, line, args...)) }
 
 // remark adds any text as one line of comment.
 func (t *text) remark(line string) {

@@ -103,10 +103,10 @@ func (h *Handler) WithStep(step func(what string)) *Handler {
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	about, _ := targetkeys.Find(Name)
-	d := target.Description{Handler: Name, Help: string(about.Does), Properties: []target.Property{target.Waits()}}
+	d := target.Description{Handler: Name, Help: about.Does.String(), Properties: []target.Property{target.Waits()}}
 	for _, k := range about.Keys {
 		d.Properties = append(d.Properties, target.Property{
-			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: string(k.Does), Required: k.Required,
+			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String(), Required: k.Required,
 			Secret: k.Secret,
 		})
 	}

@@ -3,7 +3,7 @@ package recorded
 import (
 	"testing"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -21,8 +21,8 @@ func TestEarlierOperationsHaveTheWordsOfLiveOnes(t *testing.T) {
 		"execute grow":                       "execute grow",
 	} {
 		e, shown := Entry(api.Record{Kind: "operation", Text: recorded})
-		if !shown || e.Text != want || i18n.French().Whole(e.Text) == e.Text {
-			t.Errorf("%q is %q, in French %q; want %q", recorded, e.Text, i18n.French().Whole(e.Text), want)
+		if !shown || e.Text != want || locale.French().Whole(e.Text) == e.Text {
+			t.Errorf("%q is %q, in French %q; want %q", recorded, e.Text, locale.French().Whole(e.Text), want)
 		}
 	}
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/simulator"
@@ -32,7 +32,7 @@ func TestOperationsAndFaultsInFrench(t *testing.T) {
 	}
 	for _, form := range append(operation.Table().Forms(), fault.Table().Forms()...) {
 		for _, syntax := range []string{optional.ReplaceAllString(form, ""), required.Replace(form)} {
-			if line := argument.ReplaceAllStringFunc(syntax, example); i18n.French().Whole(line) == line {
+			if line := argument.ReplaceAllStringFunc(syntax, example); locale.French().Whole(line) == line {
 				t.Errorf("%q (%s) has no French: write it into internal/i18n/french_terminal.txt", line, form)
 			}
 		}
@@ -59,7 +59,7 @@ func TestRunInFrench(t *testing.T) {
 	told := map[string]bool{"": true}
 	for i := range w.Trace().Len() {
 		text := w.Trace().At(i).Text
-		if !told[text] && (strings.Contains(text, " ") || w.Trace().At(i).Kind == trace.State) && i18n.French().Whole(text) == text {
+		if !told[text] && (strings.Contains(text, " ") || w.Trace().At(i).Kind == trace.State) && locale.French().Whole(text) == text {
 			t.Errorf("%q is not in French", text)
 		}
 		told[text] = true
@@ -72,7 +72,7 @@ func TestEventsBeforePaths(t *testing.T) {
 	events.Add(trace.Entry{At: 9 * time.Second, Kind: trace.Recipe, Path: long, From: "start", To: trace.Began})
 	events.Add(trace.Entry{At: 16 * time.Second, Kind: trace.State, Path: "/app2", Text: "removed"})
 	g := cell.New(47, 2)
-	with(events).Draw(g, pane.Frame{Theme: theme.Plain().Speaking(i18n.French())})
+	with(events).Draw(g, pane.Frame{Theme: theme.Plain().Speaking(locale.French())})
 	if want := "  9.0s  …guestbook    recette start : début\n 16.0s  /app2       ○ supprimée"; g.Plain() != want {
 		t.Errorf("got\n%s\nwant\n%s", g.Plain(), want)
 	}

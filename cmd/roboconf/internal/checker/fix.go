@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // rounds limits how often fixes are applied, because one fix can reveal another problem, and overlapping fixes need
@@ -308,7 +309,9 @@ func (m *fixer) report() error {
 		}
 		did, made, moved = "would fix %s: %s", "would create %s", "would move %s to %s"
 	}
-	progress := func(text i18n.Text, args ...any) { m.Progress(m.folder.dir + ": " + text.In(m.Language, args...)) }
+	progress := func(text i18n.Text, args ...any) {
+		m.Progress(m.folder.dir + ": " + locale.In(m.Language, text, args...))
+	}
 	for file, what := range m.byFile() {
 		progress(did, cmp.Or(file, "."), what)
 	}
@@ -319,7 +322,7 @@ func (m *fixer) report() error {
 		progress(moved, move.From, move.To)
 	}
 	for _, name := range slices.Sorted(maps.Keys(m.skipped)) {
-		progress("did not change %s: %s", name, reason(m.protected[name]).In(m.Language))
+		progress("did not change %s: %s", name, locale.In(m.Language, reason(m.protected[name])))
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/watch"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Watch returns a channel that receives a value when files may have changed.
@@ -44,9 +44,9 @@ func Difference(lang diag.Language, was, now []Result) string {
 		came += max(0, n-a[key])
 	}
 	if fixed == 0 && came == 0 {
-		return i18n.Text("same findings, at other places").In(lang)
+		return locale.In(lang, "same findings, at other places")
 	}
-	return i18n.Text("fixed %d, new %d").In(lang, fixed, came)
+	return locale.In(lang, "fixed %d, new %d", fixed, came)
 }
 
 // Identity returns a key for a finding, without its lines.

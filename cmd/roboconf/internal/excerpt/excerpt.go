@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // Part is a part of an excerpt that can have a look of its own.
@@ -51,7 +52,7 @@ func Write(w io.Writer, p diag.Problem, o Options) error {
 		e.note("fix:", f.Title.In(o.Language))
 	}
 	if more := len(p.Fixes) - maxFixes; more > 0 {
-		e.note("fix:", i18n.Text("… %d more in an editor").In(o.Language, more))
+		e.note("fix:", locale.In(o.Language, "… %d more in an editor", more))
 	}
 	for _, r := range p.Related {
 		where := place(o.Dir, r.Place, r.Range)
@@ -150,7 +151,7 @@ func near(text string, from, to int) (string, int, int) {
 }
 
 func (e *excerpt) note(kind i18n.Text, text string) {
-	label := kind.In(e.o.Language)
+	label := locale.In(e.o.Language, kind)
 	const lead = "      = "
 	indent := strings.Repeat(" ", len(lead)+uniseg.StringWidth(label)+1)
 	fmt.Fprintf(&e.b, "%s %s\n", e.paint(Margin, lead+label), e.wrap(text, len(indent), indent))

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // annotations is how many annotations of one level GitHub shows per step. It silently drops the others.
@@ -39,7 +40,7 @@ func (t Printer) GitHub(all []checker.Result) error {
 	_, err := fmt.Fprint(t.Out, b.String())
 	if logged > 0 {
 		const text i18n.Text = "%d findings are only in the log: GitHub shows at most %d annotations per level and step"
-		t.Say("%s", text.In(lang, logged, annotations))
+		t.Say("%s", locale.In(lang, text, logged, annotations))
 	}
 	return err
 }

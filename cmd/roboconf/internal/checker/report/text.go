@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/excerpt"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 )
 
 // levelTexts are the numbers of findings of each level.
@@ -18,7 +19,7 @@ var levelTexts = [...][2]i18n.Text{
 }
 
 func inFiles(n int, lang diag.Language) string {
-	return i18n.Count(lang, n, "in %d file", "in %d files")
+	return locale.Count(lang, n, "in %d file", "in %d files")
 }
 
 // Printer prints findings and their explanations.
@@ -48,7 +49,7 @@ func (t Printer) Text(all []checker.Result) error {
 	}
 	const more i18n.Text = "… and %d more %s %s; show them with --all"
 	for _, f := range folded {
-		if _, err := fmt.Fprintln(t.Out, more.In(t.Language, f.count, f.code, inFiles(len(f.files), t.Language))); err != nil {
+		if _, err := fmt.Fprintln(t.Out, locale.In(t.Language, more, f.count, f.code, inFiles(len(f.files), t.Language))); err != nil {
 			return err
 		}
 	}
@@ -81,7 +82,7 @@ func (t Printer) heading(g group) string {
 	for i, f := range g.list {
 		problems[i] = f.Problem
 	}
-	title := i18n.Text("── %s: %s").In(t.Language, g.title, Count(problems, t.Language))
+	title := locale.In(t.Language, "── %s: %s", g.title, Count(problems, t.Language))
 	if t.ByCode {
 		title += ". " + diag.FirstSentence(g.list[0].Code, t.Language)
 	}
@@ -119,7 +120,7 @@ func (t Printer) sum(all []checker.Result) {
 
 // note prints a line below the numbers of findings.
 func (t Printer) note(text i18n.Text, args ...any) {
-	t.Say("  %s", text.In(t.Language, args...))
+	t.Say("  %s", locale.In(t.Language, text, args...))
 }
 
 // files returns the names of the files with findings.
@@ -172,11 +173,11 @@ func Count(problems []diag.Problem, lang diag.Language) string {
 	var parts []string
 	for level, text := range levelTexts {
 		if n[level] > 0 {
-			parts = append(parts, i18n.Count(lang, n[level], text[0], text[1]))
+			parts = append(parts, locale.Count(lang, n[level], text[0], text[1]))
 		}
 	}
 	if parts == nil {
-		return i18n.Text("no problems found").In(lang)
+		return locale.In(lang, "no problems found")
 	}
 	return strings.Join(parts, ", ")
 }

@@ -3,7 +3,7 @@
 // This test asks the go command for compiled packages. Under the race detector, it would compile them once more with
 // other flags, and it has no goroutines to check.
 
-package i18n
+package locale
 
 import (
 	"bytes"
@@ -33,7 +33,7 @@ func TestEveryTextHasItsFrench(t *testing.T) {
 	used := constantTexts(t)
 	var missing strings.Builder
 	for _, text := range slices.Sorted(maps.Keys(used)) {
-		if _, ok := frenchTexts()[text]; !ok && strings.Trim(gapForm.ReplaceAllString(text, ""), " ") != "" {
+		if _, ok := frenchTexts()[text]; !ok && strings.Trim(verb.ReplaceAllString(text, ""), " ") != "" {
 			fmt.Fprintf(&missing, "# %s\n%s\n\t\n", used[text], text)
 		}
 	}

@@ -1,11 +1,9 @@
-package i18n
+package locale
 
 import (
 	_ "embed"
 	"strings"
 	"sync"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/roboconf/workbench/model/diag"
 )
@@ -158,11 +156,17 @@ func (b *Book) list(english string) (text string, ok bool) {
 	return strings.Join(parts, " ; "), true
 }
 
-// Lower changes the first letter to lower case, for use inside a sentence.
-func Lower(s string) string {
-	if s == "" {
-		return s
+// parse reads a translation: each English text is a line, followed by its translation after a tab. Other lines are
+// comments.
+func parse(text string) map[string]string {
+	texts := map[string]string{}
+	english := ""
+	for line := range strings.Lines(text) {
+		line = strings.TrimSuffix(line, "\n")
+		if other, ok := strings.CutPrefix(line, "\t"); ok {
+			texts[english] = other
+		}
+		english = line
 	}
-	first, size := utf8.DecodeRuneInString(s)
-	return string(unicode.ToLower(first)) + s[size:]
+	return texts
 }

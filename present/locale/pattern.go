@@ -1,4 +1,4 @@
-package i18n
+package locale
 
 import (
 	"cmp"
@@ -145,7 +145,7 @@ func (p *pattern) fill(b *Book, gaps []string) (filled answer, known bool) {
 		}
 		switch {
 		case piece.gap < 0:
-			out.WriteString(agree(piece.text, number))
+			out.WriteString(agreeWith(piece.text, number))
 		case piece.ours:
 			said := b.look(gaps[piece.gap])
 			known, first = known && (said.known || !first), false
@@ -164,7 +164,7 @@ var (
 )
 
 // agree chooses the forms of a text for a number. French uses the singular for 0 and 1.
-func agree(text, number string) string {
+func agreeWith(text, number string) string {
 	if number == "0" || number == "1" {
 		return plural.ReplaceAllString(text, "$1")
 	}

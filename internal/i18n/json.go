@@ -1,0 +1,212 @@
+package i18n
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// MarshalText returns the text in English.
+func (t Text) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
+
+// UnmarshalText reads a finished text, which cannot be translated any more.
+func (t *Text) UnmarshalText(text []byte) error {
+	*t = Raw(string(text))
+	return nil
+}
+
+// tree is a Text in JSON. It has one of Format, Raw and Join.
+type tree struct {
+	Format string `json:"format,omitempty"`
+	Raw    string `json:"raw,omitempty"`
+	Join   *tree  `json:"join,omitempty"` // the separator of Args
+	Args   []tree `json:"args,omitempty"`
+}
+
+func (t Text) tree() tree {
+	form, head, parts := t.unpack()
+	switch form {
+	case verbatim:
+		return tree{Raw: head}
+	case joined:
+		return tree{Join: new(Text(head).tree()), Args: convert(parts, Text.tree)}
+	}
+	return tree{Format: head, Args: convert(parts, Text.tree)}
+}
+
+func (t tree) text() Text {
+	switch {
+	case t.Join != nil:
+		return pack(joined, t.Join.text(), convert(t.Args, tree.text))
+	case len(t.Args) > 0:
+		return pack(formatted, Text(t.Format), convert(t.Args, tree.text))
+	}
+	return cmp.Or(Text(t.Format), Raw(t.Raw))
+}
+
+const member = `"texts":`
+
+// Marshal is json.Marshal that keeps texts translatable. Their fields stay English strings, for readers that know
+// nothing else. The object, or each object of an array, gets the member "texts" with their values by JSON Pointer.
+func Marshal(value any) ([]byte, error) {
+	data, err := json.Marshal(value)
+	v := reflect.Indirect(reflect.ValueOf(value))
+	if err != nil || !v.IsValid() || !hasTexts(v.Type()) {
+		return data, err
+	}
+	if v.Kind() != reflect.Slice {
+		return addTexts(data, v), nil
+	}
+	var items []json.RawMessage
+	if err := json.Unmarshal(data, &items); err != nil {
+		return nil, err
+	}
+	for i := range items {
+		items[i] = addTexts(items[i], v.Index(i))
+	}
+	return json.Marshal(items)
+}
+
+func addTexts(object []byte, v reflect.Value) []byte {
+	texts := map[string]tree{}
+	walk(v, "", false, func(pointer string, field reflect.Value) {
+		if t := Text(field.String()); t != "" && t[0] != verbatim {
+			texts[pointer] = t.tree()
+		}
+	})
+	if len(texts) == 0 || !bytes.HasPrefix(object, []byte(`{"`)) || reflect.Indirect(v).Kind() != reflect.Struct {
+		return object
+	}
+	values, _ := json.Marshal(texts) // they have only strings
+	return slices.Concat(object[:len(object)-1], []byte(","+member), values, []byte("}"))
+}
+
+// Unmarshal is the inverse of Marshal. Texts that came without their values are Raw.
+func Unmarshal(data []byte, value any) error {
+	if err := json.Unmarshal(data, value); err != nil {
+		return err
+	}
+	v := reflect.ValueOf(value).Elem()
+	if !hasTexts(v.Type()) || !bytes.Contains(data, []byte(member)) {
+		return nil
+	}
+	if v.Kind() != reflect.Slice {
+		return setTexts(data, v)
+	}
+	var items []json.RawMessage
+	err := json.Unmarshal(data, &items)
+	for i, item := range items {
+		err = cmp.Or(err, setTexts(item, v.Index(i)))
+	}
+	return err
+}
+
+func setTexts(object []byte, v reflect.Value) error {
+	if reflect.Indirect(v).Kind() != reflect.Struct {
+		return nil
+	}
+	var values struct {
+		Texts map[string]tree `json:"texts"`
+	}
+	if err := json.Unmarshal(object, &values); err != nil {
+		return err
+	}
+	walk(v, "", true, func(pointer string, field reflect.Value) {
+		if t, found := values.Texts[pointer]; found {
+			field.SetString(string(t.text()))
+		}
+	})
+	return nil
+}
+
+var (
+	textType  = reflect.TypeFor[Text]()
+	escapeKey = strings.NewReplacer("~", "~0", "/", "~1") // RFC 6901, section 3
+)
+
+// walk visits each Text that package json writes, except for those in interfaces.
+func walk(v reflect.Value, pointer string, writes bool, visit func(pointer string, field reflect.Value)) {
+	switch v.Kind() {
+	case reflect.String:
+		visit(pointer, v)
+	case reflect.Pointer:
+		walk(v.Elem(), pointer, writes, visit)
+	case reflect.Slice, reflect.Array:
+		for i := range v.Len() {
+			walk(v.Index(i), pointer+"/"+strconv.Itoa(i), writes, visit)
+		}
+	case reflect.Map:
+		for _, key := range v.MapKeys() {
+			item := reflect.New(v.Type().Elem()).Elem()
+			item.Set(v.MapIndex(key))
+			walk(item, pointer+"/"+escapeKey.Replace(fmt.Sprint(key)), writes, visit)
+			if writes {
+				v.SetMapIndex(key, item)
+			}
+		}
+	case reflect.Struct:
+		for _, f := range textFields(v.Type()) {
+			walk(v.Field(f.index), pointer+f.step, writes, visit)
+		}
+	}
+}
+
+// textField is a field of a struct that has texts.
+type textField struct {
+	index int
+	step  string // of the pointer; "" for an embedded struct
+}
+
+// These caches have a reflect.Type as key.
+var fieldsByType, textsByType sync.Map
+
+func textFields(t reflect.Type) []textField {
+	if known, found := fieldsByType.Load(t); found {
+		return known.([]textField)
+	}
+	var fields []textField
+	for f := range t.Fields() {
+		switch name, _, _ := strings.Cut(f.Tag.Get("json"), ","); {
+		case name == "-" || !f.IsExported() && !f.Anonymous || !hasTexts(f.Type):
+		case f.Anonymous && name == "":
+			fields = append(fields, textField{f.Index[0], ""})
+		default:
+			fields = append(fields, textField{f.Index[0], "/" + cmp.Or(name, f.Name)})
+		}
+	}
+	fieldsByType.Store(t, fields)
+	return fields
+}
+
+func hasTexts(t reflect.Type) bool {
+	known, found := textsByType.Load(t)
+	if !found {
+		known = reachesText(t, map[reflect.Type]bool{})
+		textsByType.Store(t, known)
+	}
+	return known.(bool)
+}
+
+func reachesText(t reflect.Type, seen map[reflect.Type]bool) bool {
+	if seen[t] {
+		return false
+	}
+	seen[t] = true
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		return reachesText(t.Elem(), seen)
+	case reflect.Struct:
+		for f := range t.Fields() {
+			if reachesText(f.Type, seen) {
+				return true
+			}
+		}
+	}
+	return t == textType
+}

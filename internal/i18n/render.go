@@ -1,0 +1,124 @@
+package i18n
+
+import (
+	"iter"
+	"strconv"
+	"strings"
+	"sync/atomic"
+)
+
+// Translation returns a format or a constant in another language. It gets the finished arguments, because words agree
+// with numbers. It returns a format that it does not know as it is.
+type Translation func(format string, args []string) string
+
+// longest limits a finished text, because a format from a peer can repeat its arguments at each level.
+const longest = 4 << 20
+
+// String returns the text in English.
+func (t Text) String() string {
+	if replace := pseudoLocale.Load(); replace != nil {
+		return t.Translate(*replace)
+	}
+	return t.Translate(func(format string, _ []string) string { return format })
+}
+
+// Translate returns the finished text.
+func (t Text) Translate(translate Translation) string {
+	form, head, parts := t.unpack()
+	if form == verbatim {
+		return head
+	}
+	args := convert(parts, func(part Text) string { return part.Translate(translate) })
+	if form == joined {
+		return strings.Join(args, Text(head).Translate(translate))
+	}
+	format := withoutContext(translate(head, args))
+	if form != formatted {
+		return format
+	}
+	var out strings.Builder
+	out.Grow(len(t))
+	for p := range pieces(format) {
+		if p.arg < 0 || p.arg >= len(args) {
+			out.WriteString(p.text)
+		} else if out.Len() < longest {
+			out.WriteString(args[p.arg])
+		}
+	}
+	return out.String()
+}
+
+func withoutContext(format string) string {
+	if strings.HasPrefix(format, "[[") {
+		if _, rest, found := strings.Cut(format, "]]"); found {
+			return rest
+		}
+	}
+	return format
+}
+
+var pseudoLocale atomic.Pointer[Translation]
+
+// SetPseudoLocale replaces English in the whole process; nil restores it. Tests use it to show that no decision depends
+// on wording.
+func SetPseudoLocale(replace Translation) {
+	if replace == nil {
+		pseudoLocale.Store(nil)
+		return
+	}
+	pseudoLocale.Store(&replace)
+}
+
+// Arguments returns the index of the argument of each verb of a format, from 0.
+func Arguments(format string) (indexes []int) {
+	for p := range pieces(format) {
+		if p.arg >= 0 {
+			indexes = append(indexes, p.arg)
+		}
+	}
+	return indexes
+}
+
+// piece is a part of a format.
+type piece struct {
+	text string // of a verb, without its index
+	arg  int    // -1 for literal text
+}
+
+// pieces splits a format as package fmt documents it, but knows no width that is an argument.
+func pieces(format string) iter.Seq[piece] {
+	return func(yield func(piece) bool) {
+		for rest, next := format, 0; rest != ""; {
+			p, size := firstPiece(rest, next)
+			if !yield(p) {
+				return
+			}
+			rest = rest[size:]
+			if p.arg >= 0 {
+				next = p.arg + 1
+			}
+		}
+	}
+}
+
+func firstPiece(format string, next int) (p piece, size int) {
+	if literal, _, _ := strings.Cut(format, "%"); literal != "" {
+		return piece{literal, -1}, len(literal)
+	}
+	rest := strings.TrimLeft(format[1:], "+-# .0123456789")
+	flags := len(format) - len(rest)
+	switch {
+	case rest == "":
+		return piece{format, -1}, len(format)
+	case rest[0] == '%':
+		return piece{"%", -1}, flags + 1
+	case rest[0] != '[':
+		return piece{format[:flags+1], next}, flags + 1
+	}
+	digits, verb, _ := strings.Cut(rest[1:], "]")
+	n, err := strconv.Atoi(digits)
+	if err != nil || n < 1 || verb == "" {
+		return piece{format, -1}, len(format)
+	}
+	return piece{format[:flags] + verb[:1], n - 1}, len(format) - len(verb) + 1
+}

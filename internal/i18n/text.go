@@ -1,0 +1,166 @@
+// Package i18n holds texts for users as values that have no language yet. Package locale translates them.
+package i18n
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Text is a format with its arguments. The English format identifies it, as in gettext, and a constant is a Text without
+// arguments. A format may begin with a context for the translator, which users do not see: "[[recipe]]start".
+//
+// A Text is packed into a string, so that it can be a constant, is comparable and takes one allocation. Its bytes are
+// not for users: do not add, slice or convert it, and compare it only with "". A test of package locale checks that.
+// Code that decides needs a kind of its own beside the text. Packages fmt and json write a Text in English.
+type Text string
+
+// Worded is a value that describes itself for users.
+type Worded interface{ Words() Text }
+
+// The first byte of a Text that is no constant. Stores keep these forms, see Text.Pack. A part is "LENGTH:BYTES".
+const (
+	formatted = '\x01' // parts: the format, then its arguments
+	verbatim  = '\x02' // the bytes themselves
+	joined    = '\x03' // parts: the separator, then the items
+)
+
+// Textf is like fmt.Sprintf. An argument of %s, %v or %w that is a Text, an error or Worded is translated with the
+// format; all others are formatted at once. Without arguments, it returns the format as it is.
+func Textf(format Text, args ...any) Text {
+	if len(args) == 0 {
+		return format
+	}
+	parts := make([]Text, len(args))
+	for p := range pieces(string(format)) {
+		if p.arg >= 0 && p.arg < len(args) {
+			parts[p.arg] = argument(p.text, args[p.arg])
+		}
+	}
+	return pack(formatted, format, parts)
+}
+
+func argument(verb string, value any) Text {
+	if verb != "%s" && verb != "%v" && verb != "%w" {
+		return Raw(fmt.Sprintf(verb, value))
+	}
+	switch v := value.(type) {
+	case string:
+		return Raw(v)
+	case Text:
+		return v
+	case Worded:
+		return v.Words()
+	case error:
+		return FromError(v)
+	}
+	return Raw(fmt.Sprintf(verb, value))
+}
+
+// Plural returns one or many, depending on the number, which is the first argument of both.
+func Plural(n int, one, many Text, args ...any) Text {
+	if n == 1 {
+		many = one
+	}
+	return Textf(many, append([]any{n}, args...)...)
+}
+
+// Raw returns a text that is never translated: a name, what a user wrote, or the output of another program.
+func Raw(s string) Text {
+	if s == "" {
+		return ""
+	}
+	return Text(string(verbatim) + s)
+}
+
+// RawAll applies Raw to each string.
+func RawAll(list []string) []Text { return convert(list, Raw) }
+
+// Strings returns texts in English.
+func Strings(list []Text) []string { return convert(list, Text.String) }
+
+func convert[From, To any](list []From, one func(From) To) []To {
+	if list == nil {
+		return nil
+	}
+	out := make([]To, len(list))
+	for i, item := range list {
+		out[i] = one(item)
+	}
+	return out
+}
+
+// Join returns those of the items that are not empty, with a separator between them.
+func Join(separator Text, items ...Text) Text {
+	kept := make([]Text, 0, len(items))
+	for _, item := range items {
+		if item != "" {
+			kept = append(kept, item)
+		}
+	}
+	switch len(kept) {
+	case 0:
+		return ""
+	case 1:
+		return kept[0]
+	}
+	return pack(joined, separator, kept)
+}
+
+// MapRaw replaces each part that is not translated, for example to mask secrets or to limit its length.
+func (t Text) MapRaw(replace func(string) string) Text {
+	switch form, head, parts := t.unpack(); form {
+	case verbatim:
+		return Raw(replace(head))
+	case formatted, joined:
+		return pack(form, Text(head), convert(parts, func(part Text) Text { return part.MapRaw(replace) }))
+	}
+	return t
+}
+
+// Pack returns the form of the text in a binary store.
+func (t Text) Pack() string { return string(t) }
+
+// Unpack is the inverse of Text.Pack. It accepts any bytes.
+func Unpack(packed string) Text { return Text(packed) }
+
+func pack(form byte, head Text, parts []Text) Text {
+	b := append(make([]byte, 0, 256), form)
+	add := func(part Text) { b = append(append(strconv.AppendInt(b, int64(len(part)), 10), ':'), part...) }
+	add(head)
+	for _, part := range parts {
+		add(part)
+	}
+	return Text(b)
+}
+
+// unpack returns the form 0 for a constant. Damaged bytes count as verbatim.
+func (t Text) unpack() (form byte, head string, parts []Text) {
+	if t == "" || t[0] < formatted || t[0] > joined {
+		return 0, string(t), nil
+	}
+	if t[0] == verbatim || len(t) == 1 {
+		return verbatim, string(t[1:]), nil
+	}
+	parts = make([]Text, 0, 4)
+	for rest := string(t[1:]); rest != ""; {
+		digits, after, _ := strings.Cut(rest, ":")
+		n, err := strconv.Atoi(digits)
+		if err != nil || n < 0 || n > len(after) {
+			return verbatim, string(t[1:]), nil
+		}
+		parts, rest = append(parts, Text(after[:n])), after[n:]
+	}
+	return t[0], string(parts[0]), parts[1:]
+}
+
+// Pending accepts a value whose package may not return a Text yet.
+func Pending[T string | Text](value T) Text {
+	if t, is := any(value).(Text); is {
+		return t
+	}
+	return Raw(string(value))
+}
+
+// PendingAll is Pending for a list.
+func PendingAll[T string | Text](list []T) []Text { return convert(list, Pending[T]) }

@@ -1,0 +1,118 @@
+// Package locale finishes texts in the language of the user.
+package locale
+
+import (
+	"embed"
+	"io/fs"
+	"iter"
+	"regexp"
+	"strings"
+	"sync"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// In returns a text in a language. With arguments, the text is a format, see i18n.Textf.
+func In(lang diag.Language, text i18n.Text, args ...any) string {
+	text = i18n.Textf(text, args...)
+	if lang == diag.French {
+		return text.Translate(toFrench)
+	}
+	return text.String()
+}
+
+// Count returns one or many, depending on the number, which is the first argument of both.
+func Count(lang diag.Language, n int, one, many i18n.Text, args ...any) string {
+	if n == 0 && lang == diag.French {
+		many = one
+	}
+	return In(lang, i18n.Plural(n, one, many, args...))
+}
+
+// Lower changes the first letter of a finished text to lower case, for use inside a sentence.
+func Lower(s string) string {
+	if s == "" {
+		return s
+	}
+	first, size := utf8.DecodeRuneInString(s)
+	return string(unicode.ToLower(first)) + s[size:]
+}
+
+// toFrench keeps the blanks around a format. One without words needs no entry: it only gets French punctuation.
+func toFrench(format string, args []string) string {
+	key := strings.TrimSpace(format)
+	french, found := frenchTexts()[key]
+	switch {
+	case found:
+		return strings.Replace(format, key, agree(french, args), 1)
+	case hasWords(key):
+		return format
+	}
+	return frenchSigns.Replace(format)
+}
+
+var (
+	frenchSigns = strings.NewReplacer(": ", " : ", "; ", " ; ", ":\n", " :\n")
+	verb        = regexp.MustCompile(`%[-+#.0-9]*(\[\d+\])?[a-zA-Z]`)
+	forms       = regexp.MustCompile(`\{([^{|}]*)\|([^{|}]*)\}`)
+)
+
+func hasWords(format string) bool {
+	return strings.ContainsFunc(verb.ReplaceAllString(format, ""), unicode.IsLetter)
+}
+
+// agree chooses in each {one|many} by the last number before it, or else by the first argument. French has the singular
+// for 0 and 1.
+func agree(format string, args []string) string {
+	for len(args) > 0 {
+		at := forms.FindStringSubmatchIndex(format)
+		if at == nil {
+			break
+		}
+		number := args[0]
+		for _, i := range i18n.Arguments(format[:at[0]]) {
+			if i < len(args) && args[i] != "" && strings.Trim(args[i], "0123456789") == "" {
+				number = args[i]
+			}
+		}
+		form := format[at[4]:at[5]]
+		if number == "0" || number == "1" {
+			form = format[at[2]:at[3]]
+		}
+		format = format[:at[0]] + form + format[at[1]:]
+	}
+	return format
+}
+
+//go:embed french/*.txt
+var frenchFiles embed.FS
+
+var frenchTexts = sync.OnceValue(func() map[string]string {
+	texts := map[string]string{}
+	for english, french := range frenchEntries() {
+		texts[english] = french
+	}
+	return texts
+})
+
+// frenchEntries reads the catalogue. An English format is a line, followed by its translation after a tab. In both, ¶
+// stands for a line break. Other lines are comments.
+func frenchEntries() iter.Seq2[string, string] {
+	return func(yield func(english, french string) bool) {
+		names, _ := fs.Glob(frenchFiles, "french/*.txt") // the files are in the program
+		for _, name := range names {
+			text, _ := frenchFiles.ReadFile(name)
+			english := ""
+			for line := range strings.SplitSeq(string(text), "\n") {
+				line = strings.ReplaceAll(line, "¶", "\n")
+				if french, is := strings.CutPrefix(line, "\t"); is && !yield(english, french) {
+					return
+				}
+				english = line
+			}
+		}
+	}
+}
