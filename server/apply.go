@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -73,7 +73,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		return err
 	}
 	if err := api.Require(ctx, api.Admin); err != nil && len(q.Trust) > 0 {
-		return fmt.Errorf("allow the application to use the host of the manager: %w", err)
+		return i18n.Errorf("allow the application to use the host of the manager: %w", err)
 	}
 	ctx = context.WithoutCancel(ctx)
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have ended
@@ -149,7 +149,7 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 		err = d.followBack(ctx, way, send)
 	}
 	if err != nil {
-		return fmt.Errorf("the way back failed: %w", err)
+		return i18n.Errorf("the way back failed: %w", err)
 	}
 	return nil
 }
@@ -199,7 +199,7 @@ func rehearse(ctx context.Context, c deployment.Plan, q api.RehearsalQuery) (api
 		return api.Rehearsal{}, api.ErrBadRequest.Errorf("simulate a plan: give its digest")
 	}
 	if t == nil || c.Digest() != digest {
-		return api.Rehearsal{}, fmt.Errorf("simulate the plan %s: %w", digest, api.ErrOtherPlan)
+		return api.Rehearsal{}, i18n.Errorf("simulate the plan %s: %w", digest, api.ErrOtherPlan)
 	}
 	if c.Empty() && c.Summary().Rollout != nil {
 		return api.Rehearsal{}, api.ErrRefused.Errorf("simulate the plan %s: it only follows an open rollout", digest)

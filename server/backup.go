@@ -3,11 +3,11 @@ package server
 import (
 	"bufio"
 	"context"
-	"fmt"
 	"os"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -64,7 +64,7 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(s
 	}
 	began := time.Now().Truncate(time.Second)
 	if _, err := g.start(context.WithoutCancel(ctx), g.launchFor(f), progress); err != nil {
-		return fmt.Errorf("the backup is restored, but %v: %w", f.NotRunning(), err)
+		return i18n.Errorf("the backup is restored, but %v: %w", f.NotRunning(), err)
 	}
 	if err := g.applyListen(ctx, f, progress); err != nil {
 		progress(err.Error())

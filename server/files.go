@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -85,7 +86,7 @@ func (u uploads) add(list api.FileList) (api.Upload, error) {
 	dir := filepath.Join(u.dir, "files-"+upload.Digest)
 	if err := u.write(dir, func(to string) error { return copyFiles(to, list, known) }); err != nil {
 		if _, absent := u.folder(upload.Digest); absent != nil { // otherwise another client was faster
-			return api.Upload{}, fmt.Errorf("take the files: %w", err)
+			return api.Upload{}, i18n.Errorf("take the files: %w", err)
 		}
 	}
 	return upload, nil
@@ -168,7 +169,7 @@ func copyFiles(dir string, list api.FileList, contents map[string]string) error 
 		case err != nil:
 			return err
 		case digest != f.SHA256:
-			return fmt.Errorf("%s changed meanwhile; try again", f.Path)
+			return i18n.Errorf("%s changed meanwhile; try again", f.Path)
 		}
 	}
 	return nil
@@ -212,7 +213,7 @@ func (u uploads) receive(body io.Reader) error {
 			return nil
 		}
 		if err == nil && header.Size > left {
-			err = fmt.Errorf("they have more than %d MiB", template.MaxPushed>>20)
+			err = i18n.Errorf("they have more than %d MiB", template.MaxPushed>>20)
 		}
 		if err == nil {
 			err = u.keep(archive)
@@ -255,7 +256,7 @@ func (u uploads) promote(files string) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("replace the files of the application: %w", err)
+		return i18n.Errorf("replace the files of the application: %w", err)
 	}
 	return os.RemoveAll(old)
 }

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -232,7 +232,7 @@ func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 		return err
 	}
 	if _, err = ask(ctx, f, api.PostOperation, q, nil); errors.Is(err, api.ErrNoManager) {
-		err = fmt.Errorf("%s: %w", operation.Words(op), err)
+		err = i18n.Errorf("%s: %w", operation.Words(op), err)
 	}
 	return err
 }
@@ -246,7 +246,7 @@ func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 		return err
 	}
 	if _, err = ask(ctx, f, api.PostFault, q, nil); errors.Is(err, api.ErrNoManager) {
-		err = fmt.Errorf("%s: %w", q.Fault, err)
+		err = i18n.Errorf("%s: %w", q.Fault, err)
 	}
 	return err
 }

@@ -3,12 +3,12 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model/load"
@@ -47,7 +47,7 @@ func (g *Gateway) environment() (e environment.Environment, p platform.Platform,
 	}
 	source, _ := deployment.SplitReference(g.Reference)
 	if p, err = g.Options.Platforms.ForEnvironment(e.Target); err != nil {
-		return e, p, fmt.Errorf("push %s: %w", source, err)
+		return e, p, i18n.Errorf("push %s: %w", source, err)
 	}
 	if os.Getenv(api.ByVariable) == "" {
 		return e, p, deployment.CheckKubeconfigs(g.Options.Root, g.Reference, e.Target)
@@ -196,7 +196,7 @@ func setSecret(_ context.Context, q api.SecretRequest) error {
 	}
 	value, err := io.ReadAll(q.Content)
 	if err == nil && len(value) == 0 {
-		err = errors.New("it is empty")
+		err = i18n.Errorf("it is empty")
 	}
 	if err != nil {
 		return api.ErrBadRequest.Errorf("read the secret %s: %w", q.Name, err)

@@ -6,13 +6,14 @@ import (
 	"errors"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-var errLogRemoved = errors.New("the deployment was removed before the rest of its log was read")
+var errLogRemoved = i18n.Errorf("the deployment was removed before the rest of its log was read")
 
 // reconnectEvery is how often a reader that stays looks for a manager.
 const reconnectEvery = 500 * time.Millisecond

@@ -3,9 +3,9 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -160,7 +160,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(string)) (s
 	outdated, retargeted := managed && !l.Keep && isOutdated(st), f.Domain != "" && o.Retargets(f)
 	switch {
 	case managed && !st.Background && (outdated || st.Version == ""):
-		return false, fmt.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again",
+		return false, i18n.Errorf("%w (process %d), an older version: end it with Ctrl-C or roboconf down, then run this again",
 			api.ErrHeld, st.Pid)
 	case managed && !st.Background, !outdated && !retargeted:
 	default:
@@ -187,7 +187,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(string)) (s
 		l.Broker = ""
 		return false, join(ctx, l, f, progress)
 	case absent != nil && err == nil:
-		err = errors.New("start the manager: it ended at once")
+		err = i18n.Errorf("start the manager: it ended at once")
 	}
 	return true, err
 }
@@ -242,7 +242,7 @@ func (g *Gateway) spawn(ctx context.Context, l launch, progress func(string)) (e
 	g.mu.Unlock()
 	if p == nil {
 		if p, err = g.StartProcess(); err != nil {
-			return fmt.Errorf("start the manager: %w", err)
+			return i18n.Errorf("start the manager: %w", err)
 		}
 	}
 	return p.manage(ctx, l, progress)

@@ -3,8 +3,8 @@ package server
 import (
 	"cmp"
 	"context"
-	"fmt"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -41,7 +41,7 @@ func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress
 		l, err = ask(ctx, f, api.PostListen, wanted, nil)
 	}
 	if err != nil {
-		return fmt.Errorf("use manager.listen of %s: %w", f.Environment, err)
+		return i18n.Errorf("use manager.listen of %s: %w", f.Environment, err)
 	}
 	progress("the manager listens on " + cmp.Or(l.Address, "no port any more"))
 	if l.Fingerprint != "" {

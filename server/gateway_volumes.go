@@ -3,10 +3,10 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -44,7 +44,7 @@ func (g *Gateway) volumes(ctx context.Context) (v volumes, err error) {
 		return v, nil
 	}
 	if v.release = func() {}; !inClouds {
-		return v, fmt.Errorf("the environment %s has no containers and no cloud; on a host, a volume is a folder", e.Name)
+		return v, i18n.Errorf("the environment %s has no containers and no cloud; on a host, a volume is a folder", e.Name)
 	}
 	return v, nil
 }
@@ -94,7 +94,7 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.NamesRequest, send fu
 	return nil
 }
 
-var errNoFreeVolume = errors.New("the application has no such volume in this environment, or a machine uses it")
+var errNoFreeVolume = i18n.Errorf("the application has no such volume in this environment, or a machine uses it")
 
 func (v volumes) remove(ctx context.Context, name string) error {
 	switch i := slices.IndexFunc(v.clouds, func(one deployment.CloudVolume) bool { return one.Name == name }); {
@@ -103,5 +103,5 @@ func (v volumes) remove(ctx context.Context, name string) error {
 	case v.engine != nil:
 		return v.engine.RemoveVolume(ctx, name)
 	}
-	return fmt.Errorf("remove the volume %s: %w", name, errNoFreeVolume)
+	return i18n.Errorf("remove the volume %s: %w", name, errNoFreeVolume)
 }

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"log"
@@ -14,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // listener serves requests on a socket.
@@ -68,23 +69,23 @@ func (s *listener) ListensAt(path string) bool {
 // be called at the same time as ListensAt or Close.
 func (s *listener) Move(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return fmt.Errorf("make the folder of the socket: %w", err)
+		return i18n.Errorf("make the folder of the socket: %w", err)
 	}
 	if conn, err := net.DialTimeout("unix", path, ioTimeout); err == nil {
 		_ = conn.Close()
-		return fmt.Errorf("listen on %s: another program listens there", path)
+		return i18n.Errorf("listen on %s: another program listens there", path)
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("remove the socket of a dead program: %w", err)
+		return i18n.Errorf("remove the socket of a dead program: %w", err)
 	}
 	unix, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
 	if err != nil {
-		return fmt.Errorf("listen on %s: %w", path, err)
+		return i18n.Errorf("listen on %s: %w", path, err)
 	}
 	socket, err := os.Stat(path)
 	if err = errors.Join(err, os.Chmod(path, 0o600)); err != nil {
 		_ = unix.Close()
-		return fmt.Errorf("restrict %s to this user: %w", path, err)
+		return i18n.Errorf("restrict %s to this user: %w", path, err)
 	}
 	if s.unix != nil {
 		s.unix.SetUnlinkOnClose(false) // its path may be that of the new socket

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"math"
 	"net/http"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docs/reference"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
@@ -241,7 +241,7 @@ func (d managed) result(ctx context.Context, q api.ResultQuery) ([]string, error
 		return nil, err
 	}
 	if q.Operation == "" || len(found) == 0 {
-		return nil, fmt.Errorf("wait for the result of a command: %w", api.ErrNoOperation)
+		return nil, i18n.Errorf("wait for the result of a command: %w", api.ErrNoOperation)
 	}
 	var records []api.Record
 	for _, r := range slices.Backward(found) {
@@ -295,7 +295,7 @@ func (d managed) join(ctx context.Context, q api.JoinRequest) error {
 		return d.JoinUploaded(ctx, dir)
 	}
 	if err := api.Require(ctx, api.Admin); err != nil {
-		return fmt.Errorf("add a folder of the host of the manager: %w", err)
+		return i18n.Errorf("add a folder of the host of the manager: %w", err)
 	}
 	if !filepath.IsAbs(q.Source) { // the manager does not know the working directory of its client
 		return api.ErrBadRequest.Errorf("add the application of %q: give the absolute path of its folder", q.Source)

@@ -3,11 +3,10 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -52,10 +51,10 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 		return err
 	}
 	if len(q.Lost) > 0 || q.Volumes && last {
-		return fmt.Errorf("give up hosts, or remove the volumes of the last application: %w", api.ErrNeedsHost)
+		return i18n.Errorf("give up hosts, or remove the volumes of the last application: %w", api.ErrNeedsHost)
 	}
 	if last && slices.ContainsFunc(d.Statuses(), isSilent) { // the manager sweeps those after its last response
-		return fmt.Errorf("remove the last application while agents do not answer: %w", api.ErrNeedsHost)
+		return i18n.Errorf("remove the last application while agents do not answer: %w", api.ErrNeedsHost)
 	}
 	if err := checkRemoval(ctx, f, q.Volumes); err != nil {
 		return err
@@ -68,7 +67,7 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	case !last:
 		removal.KeptVolumes, err = f.LeaveVolumes(ctx, q.Volumes)
 	case there:
-		return errors.New("machines may be left: ask an administrator to finish the removal on the host of the manager")
+		return i18n.Errorf("machines may be left: ask an administrator to finish the removal on the host of the manager")
 	case f.Platform().Regional:
 		removal.VolumesUnknown = "the manager has ended"
 	}

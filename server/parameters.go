@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"reflect"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -26,7 +26,7 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 		return fromQuery(req.URL.Query(), into)
 	}
 	if req.URL.RawQuery != "" {
-		return fmt.Errorf("read the parameters of %s: put them in the body, as a JSON object", req.URL.Path)
+		return i18n.Errorf("read the parameters of %s: put them in the body, as a JSON object", req.URL.Path)
 	}
 	if req.ContentLength == 0 {
 		return nil
@@ -35,9 +35,9 @@ func readParameters(w http.ResponseWriter, req *http.Request, into any) error {
 	in.DisallowUnknownFields() // a parameter of a newer client must not be ignored
 	if err := in.Decode(into); err != nil {
 		if e, is := errors.AsType[*json.UnmarshalTypeError](err); is { // its text has the names of Go
-			err = fmt.Errorf("%s cannot be a JSON %s; see openapi.json", cmp.Or(e.Field, "the body"), e.Value)
+			err = i18n.Errorf("%s cannot be a JSON %s; see openapi.json", cmp.Or(e.Field, "the body"), e.Value)
 		}
-		return fmt.Errorf("read the parameters of %s: %w", req.URL.Path, err)
+		return i18n.Errorf("read the parameters of %s: %w", req.URL.Path, err)
 	}
 	return nil
 }
@@ -48,7 +48,7 @@ func fromQuery(query url.Values, into any) error {
 	for name, values := range query {
 		field := fieldOf(v, name)
 		if !field.IsValid() {
-			return fmt.Errorf("read the parameters: there is no parameter %q", name)
+			return i18n.Errorf("read the parameters: there is no parameter %q", name)
 		}
 		for _, text := range values {
 			one := reflect.New(field.Type()).Elem()
@@ -58,7 +58,7 @@ func fromQuery(query url.Values, into any) error {
 			if one.Kind() == reflect.String {
 				one.SetString(text)
 			} else if err := json.Unmarshal([]byte(text), one.Addr().Interface()); err != nil {
-				return fmt.Errorf("read the parameter %s: %q is wrong", name, text)
+				return i18n.Errorf("read the parameter %s: %q is wrong", name, text)
 			}
 			if field.Kind() == reflect.Slice {
 				one = reflect.Append(field, one)

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -64,7 +64,7 @@ func (p Program) RunManager(ctx context.Context, in io.Reader, w io.Writer) erro
 	if err := json.NewDecoder(in).Decode(&l); errors.Is(err, io.EOF) {
 		return nil // it is not needed
 	} else if err != nil {
-		return fmt.Errorf("read what to manage: %w", err)
+		return i18n.Errorf("read what to manage: %w", err)
 	}
 	out := json.NewEncoder(w)
 	if err := l.leaveWorkingDir(); err != nil {
@@ -135,14 +135,14 @@ func (p *Process) Release() {
 func (p *Process) manage(ctx context.Context, l launch, progress func(string)) error {
 	defer p.Release()
 	if err := json.NewEncoder(p.in).Encode(l); err != nil {
-		return fmt.Errorf("start the manager: %w", err)
+		return i18n.Errorf("start the manager: %w", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = p.cmd.Process.Signal(os.Interrupt) })()
 	for lines := bufio.NewScanner(p.out); lines.Scan(); {
 		var line opening
 		switch err := json.Unmarshal(lines.Bytes(), &line); {
 		case err != nil:
-			return fmt.Errorf("start the manager: it says %q", lines.Text())
+			return i18n.Errorf("start the manager: it says %q", lines.Text())
 		case line.Ready:
 			return nil
 		case line.Error != nil:
@@ -150,5 +150,5 @@ func (p *Process) manage(ctx context.Context, l launch, progress func(string)) e
 		}
 		progress(line.Text)
 	}
-	return cmp.Or(ctx.Err(), fmt.Errorf("start the manager: %w", api.ErrManagerEnded))
+	return cmp.Or(ctx.Err(), i18n.Errorf("start the manager: %w", api.ErrManagerEnded))
 }

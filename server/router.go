@@ -9,7 +9,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -153,7 +152,7 @@ func (s *response) write(status int, value any) error {
 	}
 	text, err := marshal(value)
 	if err != nil {
-		return fmt.Errorf("write the response: %w", err)
+		return i18n.Errorf("write the response: %w", err)
 	}
 	media := "application/x-ndjson" // scripts on the socket know no other one
 	if _, onTCP := api.GrantOf(s.req.Context()); onTCP && (!s.lines || status != http.StatusOK) {

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/rollout"
@@ -222,7 +223,7 @@ func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 		return st.State == lifecycle.DeployedStarted && !hasOldAgent(st)
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("upgrade the agent of %s: no agent of this release has answered after %v; "+
+		return i18n.Errorf("upgrade the agent of %s: no agent of this release has answered after %v; "+
 			"check that the target names no older program", path, upgradeTimeout)
 	}
 	return err

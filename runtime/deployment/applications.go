@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
@@ -86,7 +87,8 @@ func (f Record) with(name, source string) (Record, error) {
 			f.Stored.Application, f.More, f.Application = all[0], all[1:], all[i]
 			return f, nil
 		case a.Name == name && !f.hasInstantiated(source):
-			return f, fmt.Errorf("up %s: the deployment %s has another application %s already, of %s; change the name in one of their descriptors", source, f.Domain, name, a.Source)
+			return f, i18n.Errorf("up %s: the deployment %s has another application %s already, of %s; change the name in one of their descriptors",
+				source, f.Domain, name, a.Source)
 		}
 	}
 	f.Joined++
@@ -265,7 +267,7 @@ func (s *Running) forgetTargets(ctx context.Context, g *model.Graph) {
 }
 
 // ErrShared reports that a deployment has other applications. Only its manager can remove one of them.
-var ErrShared = errors.New("its manager has to remove it, because the deployment has other applications")
+var ErrShared = i18n.Errorf("its manager has to remove it, because the deployment has other applications")
 
 // Externals returns what the application imports from others, sorted.
 func (s *Running) Externals() []api.External {

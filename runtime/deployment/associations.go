@@ -3,11 +3,11 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -17,18 +17,18 @@ import (
 // CheckTarget returns an error unless the platform would make machines exactly as a target says.
 func (s *Running) CheckTarget(t manager.Target) error {
 	if s.Environment != "" {
-		return fmt.Errorf("use the target %s: the file of the environment %s has the targets of all its machines",
+		return i18n.Errorf("use the target %s: the file of the environment %s has the targets of all its machines",
 			t.ID, s.Environment)
 	}
 	if own := s.provider.Handler().Describe().Handler; platform.HandlerOf(t.Properties) != own {
-		return fmt.Errorf("use the target %s: it has the handler %s, and this deployment makes all its machines "+
+		return i18n.Errorf("use the target %s: it has the handler %s, and this deployment makes all its machines "+
 			"with the handler %s, also without an association", t.ID, t.Properties["handler"], own)
 	}
 	used := s.provider.Properties(manager.Machine{Properties: t.Properties}, s.opt.Agent)
 	for _, key := range slices.Sorted(maps.Keys(t.Properties)) {
 		describes := slices.Contains([]string{"id", "name", "description", "handler"}, key)
 		if !describes && used[model.DockerName(key)] != t.Properties[key] {
-			return fmt.Errorf("use the target %s: in this deployment, a target cannot set %s", t.ID, key)
+			return i18n.Errorf("use the target %s: in this deployment, a target cannot set %s", t.ID, key)
 		}
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/deployment/backup"
@@ -35,10 +35,10 @@ var notInBackups = []string{
 // for the reader. Operations and agents do not wait.
 func (s *Running) Backup(ctx context.Context, w io.Writer) error {
 	if there, _ := s.deployed(); !there {
-		return fmt.Errorf("back up %s: no plan was applied yet", s.Name)
+		return i18n.Errorf("back up %s: no plan was applied yet", s.Name)
 	}
 	if !s.backingUp.TryLock() {
-		return fmt.Errorf("back up %s: another backup is being written; try again later", s.Name)
+		return i18n.Errorf("back up %s: another backup is being written; try again later", s.Name)
 	}
 	defer s.backingUp.Unlock()
 	dir := s.path(snapshotDir)
@@ -48,7 +48,7 @@ func (s *Running) Backup(ctx context.Context, w io.Writer) error {
 		err = backup.Write(w, m, os.DirFS(dir))
 	}
 	if err != nil {
-		return fmt.Errorf("back up %s: %w", s.Name, err)
+		return i18n.Errorf("back up %s: %w", s.Name, err)
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ func (s *Running) Backup(ctx context.Context, w io.Writer) error {
 // stored before it refers to them, and only plans remove what it needs.
 func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, err error) {
 	if !s.members.TryLock() {
-		return m, errors.New("an application is being added or removed; try again later")
+		return m, i18n.Errorf("an application is being added or removed; try again later")
 	}
 	defer s.members.Unlock()
 	apps := s.each()
@@ -119,7 +119,7 @@ func (s *Running) copySource(ctx context.Context, to string) error {
 	}
 	copyModel := func(from, to string) error {
 		if err := cmp.Or(os.MkdirAll(to, 0o700), template.CopyModel(ctx, from, to, settings...)); err != nil {
-			return fmt.Errorf("copy %s: %w", from, err)
+			return i18n.Errorf("copy %s: %w", from, err)
 		}
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
@@ -82,7 +83,7 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 	}
 	f := Record{Dir: d.Dir, platforms: h.Platforms, drivers: h.Brokers, Application: Application{Name: d.application(what)}}
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
-		return f, fmt.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
+		return f, i18n.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway", d.Dir, f.path(protectedFile))
 	}
 	st, err := f.Manager().Status(ctx)
 	if errors.Is(err, api.ErrNoManager) {
@@ -110,5 +111,5 @@ func (d *Damaged) guess(platforms platform.Registry) (api.Status, error) {
 			return st, nil
 		}
 	}
-	return st, fmt.Errorf("find the machines of %s: %v, and it has no copy; remove them by hand, then that folder", d.Dir, d.reason)
+	return st, i18n.Errorf("find the machines of %s: %v, and it has no copy; remove them by hand, then that folder", d.Dir, d.reason)
 }

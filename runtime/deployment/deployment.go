@@ -8,13 +8,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/internal/trust"
@@ -331,7 +331,8 @@ func (f Record) CheckOptions(machines platform.Kind, recipes string) error {
 		{"machines", string(machines), string(f.Machines)}, {"recipes", recipes, f.Recipes},
 	} {
 		if choice.given != "" && choice.given != choice.kept {
-			return fmt.Errorf("up %s: %s: its machines were made with %s, not with %s; roboconf down first", f.Source, choice.what, choice.kept, choice.given)
+			return i18n.Errorf("up %s: %s: its machines were made with %s, not with %s; roboconf down first",
+				f.Source, choice.what, choice.kept, choice.given)
 		}
 	}
 	return nil

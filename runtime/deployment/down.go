@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -170,13 +171,13 @@ func (h Host) Down(
 	defer unlock()
 	died := errors.Is(asked, api.ErrEnded)
 	if died && f.Environment != "" { // the next manager may run the remaining recipes
-		return f, fmt.Errorf("remove %s: %w", f.Name, api.ErrManagerEnded)
+		return f, i18n.Errorf("remove %s: %w", f.Name, api.ErrManagerEnded)
 	}
 	if len(f.More) > 0 {
-		return f, fmt.Errorf("remove %s: %w", f.Name, ErrShared)
+		return f, i18n.Errorf("remove %s: %w", f.Name, ErrShared)
 	}
 	if _, err := readFolder(f.Dir); err != nil && f.Target == nil && f.Platform().Remote {
-		return f, fmt.Errorf("find what is left of the machines: the targets are not known: %w", err)
+		return f, i18n.Errorf("find what is left of the machines: the targets are not known: %w", err)
 	}
 	if (died || errors.Is(asked, api.ErrNoManager)) && f.Recipes == Run {
 		progress("no manager runs, so the machines are ended without their stop and undeploy recipes")
@@ -226,7 +227,7 @@ func waitLock(ctx context.Context, f Record) (unlock func(), err error) {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("take the deployment of %s: %w", f.Source, err)
+			return nil, i18n.Errorf("take the deployment of %s: %w", f.Source, err)
 		}
 	}
 }

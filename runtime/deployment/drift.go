@@ -3,11 +3,11 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -113,7 +113,7 @@ func (f Record) driftsOf(
 		return list, nil
 	}
 	if _, known := app.Requested[st.Path]; !known && f.Platform().Restarts {
-		return nil, fmt.Errorf("compare %s with the cluster: %w", st.Path, api.ErrNoManager)
+		return nil, i18n.Errorf("compare %s with the cluster: %w", st.Path, api.ErrNoManager)
 	}
 	found, err := comparer.Compare(ctx, spec)
 	for _, d := range found {
@@ -164,7 +164,7 @@ func (s *Running) replaceMachine(ctx context.Context, path string) error {
 		st, there := a.Status(path)
 		return !there || st.State == lifecycle.NotDeployed
 	}); err != nil {
-		return fmt.Errorf("wait for the end of the machine %s: %w", path, err)
+		return i18n.Errorf("wait for the end of the machine %s: %w", path, err)
 	}
 	_, err := s.manager.Do(ctx, s.Name, manager.DeployAndStart{Path: path})
 	return err

@@ -3,10 +3,10 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -40,7 +40,7 @@ func (f Record) labelled(ctx context.Context, here platform.Provider, domain str
 		}
 	}
 	if len(silent) > 0 {
-		return all, fmt.Errorf("list the machines: %w", silent)
+		return all, i18n.Errorf("list the machines: %w", silent)
 	}
 	return all, nil
 }

@@ -1,11 +1,11 @@
 package deployment
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/external"
@@ -40,7 +40,7 @@ func inEnvironment(t *template.Template, dir, name string) (*template.Template, 
 	with := *t
 	with.App, with.Notes, err = external.Apply(changes.WithRollout(t.App), changes.Exports, changes.Bindings)
 	if err != nil {
-		return nil, fmt.Errorf("the environment %s %w", name, err)
+		return nil, i18n.Errorf("the environment %s %w", name, err)
 	}
 	return &with, nil
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -51,7 +52,7 @@ func readLock(root, dir, environment string) (l template.Lock, err error) {
 		err = errNewer
 	}
 	if err != nil {
-		return l, fmt.Errorf("read %s: %w", file, err)
+		return l, i18n.Errorf("read %s: %w", file, err)
 	}
 	return l, nil
 }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
@@ -38,7 +38,7 @@ func (s *Running) Instantiate(
 ) (*Running, error) {
 	name := strings.TrimSpace(load.PlainName(displayName))
 	if !model.IsAppName(name) || len(displayName) > maxAppName {
-		return nil, fmt.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
+		return nil, i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
 			"_ - . ( ) or blanks, and has at most %d bytes", displayName, maxAppName)
 	}
 	ctx = context.WithoutCancel(ctx)
@@ -46,7 +46,7 @@ func (s *Running) Instantiate(
 	defer s.members.Unlock()
 	if old, err := s.Of(name); err == nil {
 		if _, exists := s.manager.App(name); exists || !old.Instantiated() || len(s.Current().More) == 0 {
-			return nil, fmt.Errorf("create %s: there is an application of that name already", name)
+			return nil, i18n.Errorf("create %s: there is an application of that name already", name)
 		}
 		if err := old.discard(ctx, nil); err != nil { // a crash has interrupted its creation
 			return nil, err
@@ -54,7 +54,7 @@ func (s *Running) Instantiate(
 	}
 	added, err := s.joinCopy(ctx, t, name, displayName)
 	if err != nil {
-		return nil, fmt.Errorf("create %s: %w", name, err)
+		return nil, i18n.Errorf("create %s: %w", name, err)
 	}
 	action := "create the application from the template " + t.String()
 	if err := added.Audit(ctx, action, func() error { return added.createFrom(ctx, t, description) }); err != nil {
@@ -126,7 +126,7 @@ func (s *Running) Delete(ctx context.Context) error {
 	if f := s.Current(); !slices.Contains(f.Applications(), s.Application) {
 		return api.ErrNoApplication.With("name", s.Name)
 	} else if len(f.More) == 0 {
-		return fmt.Errorf("delete %s: the manager ends with its last application; roboconf down does that", s.Name)
+		return i18n.Errorf("delete %s: the manager ends with its last application; roboconf down does that", s.Name)
 	}
 	app, _ := s.manager.App(s.Name)
 	if err := s.manager.Delete(ctx, s.Name); err != nil {

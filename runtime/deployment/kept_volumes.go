@@ -3,10 +3,10 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -64,7 +64,7 @@ func (f Record) LeaveVolumes(ctx context.Context, remove bool) (api.KeptVolumes,
 	switch {
 	case unknown == nil:
 	case remove:
-		err = errors.Join(err, fmt.Errorf("find the volumes to remove: %w", unknown))
+		err = errors.Join(err, i18n.Errorf("find the volumes to remove: %w", unknown))
 	default: // the account may lack that right
 		kept.VolumesUnknown = unknown.Error()
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -48,7 +49,7 @@ func (s *Running) Manage(ctx context.Context) error {
 			return s.Leave(context.WithoutCancel(ctx))
 		case <-s.brokers.Gone():
 			s.announce("the broker stopped unexpectedly")
-			return errors.Join(errors.New("the broker stopped unexpectedly"), s.Leave(context.WithoutCancel(ctx)))
+			return errors.Join(i18n.Errorf("the broker stopped unexpectedly"), s.Leave(context.WithoutCancel(ctx)))
 		case <-s.manager.Ended():
 			return s.Leave(context.WithoutCancel(ctx))
 		case now := <-tick.C:

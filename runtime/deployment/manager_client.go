@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/api"
@@ -48,11 +48,11 @@ func (f Record) send(ctx context.Context, r client.Request, take client.Take) er
 	}
 	at, err := f.Socket()
 	if err != nil {
-		return fmt.Errorf("find the control socket of %s: %w", f.Name, err)
+		return i18n.Errorf("find the control socket of %s: %w", f.Name, err)
 	}
 	if at == "" {
 		if at = f.sharedSocket(); !f.answersAt(ctx, at) {
-			return fmt.Errorf("%s: %w", r, api.ErrNoManager)
+			return i18n.Errorf("%s: %w", r, api.ErrNoManager)
 		}
 	}
 	err = client.Socket(at)(ctx, r, take)
@@ -97,9 +97,9 @@ func (f Record) AskOrRead(ctx context.Context, ask func(*client.Client) error, r
 		unlock, err := lock(f.path(lockFile))
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			return fmt.Errorf("read the deployment of %s: %w (%w)", f.Source, api.ErrNoDeployment, fs.ErrNotExist)
+			return i18n.Errorf("read the deployment of %s: %w (%w)", f.Source, api.ErrNoDeployment, fs.ErrNotExist)
 		case err != nil:
-			return fmt.Errorf("read the deployment of %s: %w", f.Source, err)
+			return i18n.Errorf("read the deployment of %s: %w", f.Source, err)
 		}
 		defer unlock()
 		if read == nil {
@@ -136,14 +136,14 @@ func (f Record) App(ctx context.Context) (app api.App, err error) {
 		})
 	}
 	if err == nil && app.Damaged != "" {
-		err = fmt.Errorf("the state of %s is damaged: %s", f.Name, app.Damaged)
+		err = i18n.Errorf("the state of %s is damaged: %s", f.Name, app.Damaged)
 	}
 	return app, err
 }
 
 // unresponsive returns the error for a process that has the lock of the deployment but does not answer.
 func (f Record) unresponsive() error {
-	return fmt.Errorf("the manager of %s (process %s) %w; if it is suspended, continue it with kill -CONT %[2]s; "+
+	return i18n.Errorf("the manager of %s (process %s) %w; if it is suspended, continue it with kill -CONT %[2]s; "+
 		"otherwise end it with kill -9 %[2]s: the machines keep running, and %[4]s starts another one",
 		cmp.Or(f.Name, f.Dir), filelock.Holder(f.path(lockFile)), api.ErrUnresponsive, f.startCommand())
 }

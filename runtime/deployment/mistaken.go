@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
@@ -42,7 +43,7 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(strin
 			In(other.Name, other.Environment), where, shellword.Join("roboconf", "down", other.Reference())))
 	}
 	if advice != nil {
-		err = fmt.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, what, strings.Join(advice, "\n"))
+		err = i18n.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, what, strings.Join(advice, "\n"))
 	}
 	return f, err
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -49,7 +50,7 @@ func incomplete(silent target.Unanswered) error {
 	for _, host := range slices.Sorted(maps.Keys(silent)) {
 		reasons += fmt.Sprintf("\n  the host %s could not be asked: %v", host, silent[host])
 	}
-	return fmt.Errorf("%w:%s", api.ErrIncomplete, reasons)
+	return i18n.Errorf("%w:%s", api.ErrIncomplete, reasons)
 }
 
 // Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
@@ -161,7 +162,7 @@ func (c Plan) Created() iter.Seq2[string, string] {
 func nameOf(source string) (string, error) {
 	info, err := os.Stat(source)
 	if err != nil || !info.IsDir() {
-		return "", fmt.Errorf("run %s: there is no such folder", source)
+		return "", i18n.Errorf("run %s: there is no such folder", source)
 	}
 	result, problems := check.Dir(os.DirFS(source), load.Options{})
 	if check.Blocked(problems) || !result.HasGraph || result.Recipe {
@@ -180,7 +181,7 @@ func (f *Record) makePlan(
 	c.Uses = slices.Concat(hostUses(where, t, f.Source), secretUses(stored), f.mailUses(),
 		sources.Uses(f.Source, t.GitSources))
 	if app.Damaged != "" {
-		return c, fmt.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
+		return c, i18n.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
 	}
 	c.Unknown = app.SilentMachines()
 	if err := f.checkElements(t.App); err != nil {

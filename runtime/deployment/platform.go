@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
@@ -63,7 +64,7 @@ func (s *Running) chooseEngine(ctx context.Context) error {
 	}
 	address, err := find(ctx, s.ForPlatform())
 	if err != nil {
-		return fmt.Errorf("run machines as containers: %w; --machines processes does without", err)
+		return i18n.Errorf("run machines as containers: %w; --machines processes does without", err)
 	}
 	s.Engine = address
 	return s.save()
@@ -108,7 +109,7 @@ func (s *Running) dialFor(ctx context.Context, key target.Key) (net.Conn, error)
 // checkBroker refuses a broker that the agents cannot be connected to.
 func (o Options) checkBroker() error {
 	if o.Platforms.Find(o.Machines).EmbeddedBroker && o.Broker != "" && o.Broker != brokers.Embedded {
-		return fmt.Errorf("use the broker %s: hosts are connected to the embedded broker of their manager",
+		return i18n.Errorf("use the broker %s: hosts are connected to the embedded broker of their manager",
 			o.Broker.Redacted())
 	}
 	return nil
@@ -180,7 +181,7 @@ func (f *Record) checkElements(app *model.Application) error {
 			component = i.Component
 		}
 		if !app.Graph.IsMachine(app.Graph.Component(component)) && f.Number == 0 { // the first one brought the targets
-			return fmt.Errorf("the environment %s has target.%s, which is no machine of the application",
+			return i18n.Errorf("the environment %s has target.%s, which is no machine of the application",
 				f.Environment, element)
 		}
 	}
@@ -287,7 +288,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 				return err == nil && (m.Phase == target.Absent) == absent
 			}
 			if is(now, true) && is(old, false) {
-				return fmt.Errorf("the machine of %s is where the environment %s had its target before, and cannot be "+
+				return i18n.Errorf("the machine of %s is where the environment %s had its target before, and cannot be "+
 					"reached by the new one; change the target back, or undeploy the application first: "+
 					"roboconf down %s", st.Path, s.Environment, shellword.File(s.Reference()))
 			}

@@ -2,7 +2,6 @@ package deployment
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net/url"
 	"path/filepath"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/internal/secret"
@@ -61,7 +61,7 @@ func (f *Record) mailUses() []trust.Use {
 // before a reference is resolved.
 func (s *Running) trustedPreferences() (p preferences.Preferences, err error) {
 	if s.Source == "" {
-		return p, errors.New("the application was removed")
+		return p, i18n.Errorf("the application was removed")
 	}
 	f := s.Current()
 	missing, err := s.opt.Trust.Missing(s.Source, f.mailUses())

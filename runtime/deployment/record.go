@@ -15,6 +15,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
@@ -55,7 +56,7 @@ func (f Record) elsewhere() error {
 	if err != nil || f.Host == "" || f.Host == here {
 		return f.superseded()
 	}
-	return fmt.Errorf("the deployment of %s runs on the host %s; use roboconf there", f.Stored.Source, f.Host)
+	return i18n.Errorf("the deployment of %s runs on the host %s; use roboconf there", f.Stored.Source, f.Host)
 }
 
 const (
@@ -89,7 +90,7 @@ func Root(env func(string) string) (string, error) {
 		if home == "" {
 			own, err := os.UserHomeDir()
 			if err != nil {
-				return "", fmt.Errorf("find where deployments are kept: %w; set XDG_STATE_HOME", err)
+				return "", i18n.Errorf("find where deployments are kept: %w; set XDG_STATE_HOME", err)
 			}
 			home = own
 		}
@@ -117,7 +118,7 @@ func folderFor(root, domain, source, environment string) (string, error) {
 		switch {
 		case f.Source != source, f.Environment != environment:
 		case domain != "" && f.Dir != named:
-			return "", fmt.Errorf("up %s --domain %s: it runs in the deployment %s; roboconf down first", source, domain, f.Domain)
+			return "", i18n.Errorf("up %s --domain %s: it runs in the deployment %s; roboconf down first", source, domain, f.Domain)
 		default:
 			return f.Dir, nil
 		}
@@ -151,7 +152,8 @@ func checkDomain(name string) error {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
 	}
 	if len(name) > 40 || strings.ContainsFunc(name, other) || strings.HasPrefix(name, ".") || strings.HasPrefix(name, "-") {
-		return fmt.Errorf("name a deployment %q: use up to 40 letters, digits, dots, dashes and underscores, not beginning with a dot or a dash", name)
+		return i18n.Errorf("name a deployment %q: use up to 40 letters, digits, dots, dashes and underscores, not beginning with a dot or a dash",
+			name)
 	}
 	return nil
 }
@@ -211,7 +213,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("read %s: %w", root, err)
+		return nil, nil, i18n.Errorf("read %s: %w", root, err)
 	}
 	for _, e := range entries {
 		if !e.IsDir() || strings.HasSuffix(e.Name(), removed) {
@@ -264,7 +266,7 @@ func readFolder(dir string) (Record, error) {
 	return Record{Dir: dir}, d
 }
 
-var errNewer = errors.New("it was written by a newer roboconf; use that one")
+var errNewer = i18n.Errorf("it was written by a newer roboconf; use that one")
 
 func readRecord(dir, name string) (Record, error) {
 	f := Record{Dir: dir}
@@ -276,10 +278,10 @@ func readRecord(dir, name string) (Record, error) {
 	case f.Format > format:
 		err = errNewer
 	case err == nil && f.Domain == "":
-		err = errors.New("it names no deployment")
+		err = i18n.Errorf("it names no deployment")
 	}
 	if err != nil {
-		return f, fmt.Errorf("read %s: %w", f.path(name), err)
+		return f, i18n.Errorf("read %s: %w", f.path(name), err)
 	}
 	f.Application = f.Stored.Application
 	return f, nil
@@ -292,13 +294,13 @@ const removed = ".removed"
 func (f Record) remove() error {
 	gone := f.Dir + removed
 	if err := os.RemoveAll(gone); err != nil {
-		return fmt.Errorf("remove what an earlier down left: %w", err)
+		return i18n.Errorf("remove what an earlier down left: %w", err)
 	}
 	if err := os.Rename(f.Dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("remove the state of the deployment: %w", err)
+		return i18n.Errorf("remove the state of the deployment: %w", err)
 	}
 	if err := os.RemoveAll(gone); err != nil {
-		return fmt.Errorf("remove the state of the deployment: %w", err)
+		return i18n.Errorf("remove the state of the deployment: %w", err)
 	}
 	return nil
 }
@@ -311,7 +313,7 @@ func removeLeftovers(root string) error {
 	}
 	for _, dir := range left {
 		if err := os.RemoveAll(dir); err != nil {
-			return fmt.Errorf("remove what an earlier down left: %w", err)
+			return i18n.Errorf("remove what an earlier down left: %w", err)
 		}
 	}
 	return nil
@@ -332,7 +334,7 @@ func (h Host) Find(what string) (Record, error) {
 		if d.is(what) {
 			return Record{}, d
 		}
-		err = fmt.Errorf("%w\nskipped: %v", err, d)
+		err = i18n.Errorf("%w\nskipped: %v", err, d)
 	}
 	return f, err
 }
@@ -367,7 +369,7 @@ func findIn(list []Record, what string) (Record, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return Record{}, fmt.Errorf("find %q: several deployments have that name, of %s; say which folder",
+		return Record{}, i18n.Errorf("find %q: several deployments have that name, of %s; say which folder",
 			what, sourceList(found))
 	}
 	return Record{}, notFound(what, environment, all)
@@ -399,7 +401,7 @@ func notFound(what, at string, all []Record) error {
 	if at == "" && len(places) == 0 {
 		advice += environment.ElsewhereHint(source)
 	}
-	return fmt.Errorf("find %q: %w%s", In(what, at), api.ErrNoDeployment, advice)
+	return i18n.Errorf("find %q: %w%s", In(what, at), api.ErrNoDeployment, advice)
 }
 
 func sourceList(list []Record) string {
@@ -414,7 +416,7 @@ func sourceList(list []Record) string {
 func absolute(dir string) (string, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
-		return "", fmt.Errorf("find %s: %w", dir, err)
+		return "", i18n.Errorf("find %s: %w", dir, err)
 	}
 	if real, err := filepath.EvalSymlinks(abs); err == nil {
 		return real, nil
@@ -428,10 +430,10 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 		return f, nil, err
 	}
 	if err := os.MkdirAll(f.Dir, 0o700); err != nil {
-		return f, nil, fmt.Errorf("make the folder of the deployment: %w", err)
+		return f, nil, i18n.Errorf("make the folder of the deployment: %w", err)
 	}
 	if unlock, err = lock(f.path(lockFile)); err != nil {
-		return f, nil, fmt.Errorf("take the deployment of %s: %w", source, err)
+		return f, nil, i18n.Errorf("take the deployment of %s: %w", source, err)
 	}
 	f.platforms, f.drivers = o.Platforms, o.Brokers
 	known, err := o.Host().read(f.Dir)
@@ -459,12 +461,12 @@ func lock(file string) (unlock func(), err error) {
 	f, err := filelock.Open(file)
 	switch {
 	case errors.Is(err, filelock.ErrLocked) && filelock.HolderSuspended(file):
-		return nil, fmt.Errorf("process %s has it and %w, because it is suspended; continue it with kill -CONT %[1]s",
+		return nil, i18n.Errorf("process %s has it and %w, because it is suspended; continue it with kill -CONT %[1]s",
 			filelock.Holder(file), api.ErrUnresponsive)
 	case errors.Is(err, filelock.ErrLocked):
-		return nil, fmt.Errorf("%w (process %s); wait until it is done, or end it", api.ErrHeld, filelock.Holder(file))
+		return nil, i18n.Errorf("%w (process %s); wait until it is done, or end it", api.ErrHeld, filelock.Holder(file))
 	case errors.Is(err, filelock.ErrRemoved):
-		return nil, fmt.Errorf("%w: %w", api.ErrHeld, err)
+		return nil, i18n.Errorf("%w: %w", api.ErrHeld, err)
 	case err != nil:
 		return nil, err
 	}
@@ -482,7 +484,7 @@ func (f Record) save() error {
 	}
 	text, err := json.MarshalIndent(f.Stored, "", "  ")
 	if err != nil {
-		return fmt.Errorf("write the record of %s: %w", f.Name, err)
+		return i18n.Errorf("write the record of %s: %w", f.Name, err)
 	}
 	text = append(text, '\n')
 	if err := writePrivate(f.path(recordFile), text); err != nil {
@@ -494,7 +496,7 @@ func (f Record) save() error {
 // writePrivate writes a file that only this user can read.
 func writePrivate(file string, text []byte) error {
 	if err := atomicfile.Write(file, text, 0o600); err != nil {
-		return fmt.Errorf("write %s: %w", file, err)
+		return i18n.Errorf("write %s: %w", file, err)
 	}
 	return nil
 }

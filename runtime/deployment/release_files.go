@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -68,7 +69,7 @@ func walkDigests(dir string, take func(name string, digest []byte)) error {
 		defer f.Close()
 		own := sha256.New()
 		if _, err := io.Copy(own, f); err != nil {
-			return fmt.Errorf("read %s: %w", filepath.Join(dir, name), err)
+			return i18n.Errorf("read %s: %w", filepath.Join(dir, name), err)
 		}
 		take(name, own.Sum(nil))
 		return nil

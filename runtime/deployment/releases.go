@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -193,9 +193,9 @@ func (f *Record) readIndex() (releases, error) {
 		err = json.Unmarshal(text, &index)
 	}
 	if index.Format > releasesFormat {
-		return nil, fmt.Errorf("read %s: %w", file, errNewer)
+		return nil, i18n.Errorf("read %s: %w", file, errNewer)
 	} else if err != nil {
-		return nil, fmt.Errorf("read %s: %w; if you delete it, only the former releases are lost", file, err)
+		return nil, i18n.Errorf("read %s: %w; if you delete it, only the former releases are lost", file, err)
 	}
 	return index.Releases, nil
 }
@@ -223,7 +223,7 @@ func (s *Running) keptReleases(app api.App) (releases, error) {
 // saveReleases replaces the index. The caller holds the lock of updates.
 func (s *Running) saveReleases(list releases) error {
 	if err := list.write(s.releasesDir(releasesFile)); err != nil {
-		return fmt.Errorf("record the releases of %s: %w", s.Name, err)
+		return i18n.Errorf("record the releases of %s: %w", s.Name, err)
 	}
 	s.releases.mu.Lock()
 	defer s.releases.mu.Unlock()
@@ -238,7 +238,7 @@ func (s *Running) keepRelease(c Plan, by string) (release, error) {
 	if !w.same {
 		next, err := s.nextRelease(c, by)
 		if err != nil {
-			return next, fmt.Errorf("keep the files of %s: %w", s.Name, err)
+			return next, i18n.Errorf("keep the files of %s: %w", s.Name, err)
 		}
 		list = append(list.withCurrent(func(r *release) {
 			if r.Result == api.ReleasePending {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -48,7 +49,7 @@ func (f *Record) replacements(
 			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)}
 			other, err := replacer.HasOtherImage(ctx, spec)
 			if err != nil {
-				return nil, fmt.Errorf("compare the image of %s: %w", st.Path, err)
+				return nil, i18n.Errorf("compare the image of %s: %w", st.Path, err)
 			} else if other {
 				reason = platform.ImageChanged
 			}
@@ -123,7 +124,7 @@ func (s *Running) keepData(c Plan) error {
 	for _, path := range c.Diff.Machines {
 		st, _ := c.Before.Status(path)
 		if err := replacer.KeepData(s.Current().ForPlatform().Key(s.Name, st)); err != nil {
-			return fmt.Errorf("keep the data of %s: %w", path, err)
+			return i18n.Errorf("keep the data of %s: %w", path, err)
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/api"
@@ -67,7 +68,7 @@ func (h Host) Restore(ctx context.Context, archive io.Reader, o RestoreOptions) 
 		for _, undo := range slices.Backward(r.undo) {
 			err = errors.Join(err, undo())
 		}
-		return Record{}, nil, fmt.Errorf("restore %s: %w", r.manifest.Application, err)
+		return Record{}, nil, i18n.Errorf("restore %s: %w", r.manifest.Application, err)
 	}
 	if r.Dir = r.dir; !o.WithoutMachines {
 		_, _, _ = r.claimMachines(ctx) // the manager claims those that do not answer now
@@ -102,18 +103,18 @@ func (r *restoration) check() error {
 		return err
 	}
 	if is, wanted := In(r.manifest.Application, r.Environment), In(name, r.o.Environment); is != wanted {
-		return fmt.Errorf("the backup is of %s, not of %s", is, wanted)
+		return i18n.Errorf("the backup is of %s, not of %s", is, wanted)
 	}
 	others, _ := r.host.List() // a damaged one has its folder
 	for _, f := range others {
 		if f.Domain == r.Domain || f.Reference() == In(r.o.Source, r.Environment) {
-			return cmp.Or(f.elsewhere(), fmt.Errorf("this host has the deployment of %s, and a restore replaces none; "+
+			return cmp.Or(f.elsewhere(), i18n.Errorf("this host has the deployment of %s, and a restore replaces none; "+
 				"if its state is damaged, end its manager and move %s out of %s first",
 				f.Reference(), filepath.Base(f.Dir), r.host.Root))
 		}
 	}
 	if !isMissing(r.dir) {
-		return fmt.Errorf("%s exists, and a restore replaces nothing; move it out of %s first", r.dir, r.host.Root)
+		return i18n.Errorf("%s exists, and a restore replaces nothing; move it out of %s first", r.dir, r.host.Root)
 	}
 	return nil
 }
@@ -126,7 +127,7 @@ func (r *restoration) relocate() error {
 		taken := slices.ContainsFunc(others, func(f Record) bool { return f.Source == a.Source })
 		switch name, _ := nameOf(a.Source); {
 		case !backup.IsName(a.Name):
-			return fmt.Errorf("the backup has an application with the name %q", a.Name)
+			return i18n.Errorf("the backup has an application with the name %q", a.Name)
 		case a.Name == r.manifest.Application:
 			all[n].Source = r.o.Source
 		case !isMissing(r.path(uploadedFolder, filepath.Base(a.Source))): // its files are a part of the deployment
@@ -139,7 +140,7 @@ func (r *restoration) relocate() error {
 			to := filepath.Join(filepath.Dir(r.o.Source), a.Name)
 			if name, _ := nameOf(to); name != a.Name {
 				if err := os.Mkdir(to, 0o700); err != nil {
-					return fmt.Errorf("write the files of %s: %w", a.Name, err)
+					return i18n.Errorf("write the files of %s: %w", a.Name, err)
 				}
 				r.undo = append(r.undo, func() error { return os.RemoveAll(to) })
 				if err := os.CopyFS(to, os.DirFS(r.path("..", backup.Files, a.Name))); err != nil {
@@ -186,7 +187,7 @@ func (r *restoration) addApplications() error {
 	for _, f := range r.each() {
 		app, err := f.StoredApp(f.Name)
 		if err == nil && app.Damaged != "" {
-			err = errors.New(app.Damaged)
+			err = i18n.Errorf("%s", app.Damaged)
 		}
 		if err != nil {
 			return err
@@ -202,7 +203,7 @@ func (r *restoration) addApplications() error {
 		}
 	}
 	if !known { // such a manager would remove the deployment with its machines
-		return errors.New("the store in the backup has no application")
+		return i18n.Errorf("the store in the backup has no application")
 	}
 	return nil
 }
@@ -261,7 +262,7 @@ func (r *restoration) retarget() error {
 	}
 	kind, target, err := r.o.Target()
 	if r.Target = target; err == nil && kind != r.Machines {
-		err = fmt.Errorf("the machines of the backup are %s, those of %s are %s now", r.Machines, r.Environment, kind)
+		err = i18n.Errorf("the machines of the backup are %s, those of %s are %s now", r.Machines, r.Environment, kind)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -87,7 +88,7 @@ func (s *Running) relabel(ctx context.Context) (failed error) {
 				err = relabeler.Relabel(ctx, spec)
 			}
 			if err != nil && failed == nil && target.ClassOf(err) != target.NotFound {
-				failed = fmt.Errorf("%s may still have its former end and firewall: %w", st.Path, err)
+				failed = i18n.Errorf("%s may still have its former end and firewall: %w", st.Path, err)
 				s.relabels.Store(true)
 			}
 		}

@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
 // ErrReplaced reports that a later plan has taken over what a rollout had not done.
-var ErrReplaced = errors.New("a later rollout has replaced this one")
+var ErrReplaced = i18n.Errorf("a later rollout has replaced this one")
 
 // Apply executes a plan and waits for its rollout. Started tells whether the application has settled.
 func (s *Running) Apply(ctx context.Context, c Plan) error {
@@ -105,7 +106,7 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(strin
 	case r.State == manager.RolloutDone, r.Settling():
 		return nil
 	case r.Refused:
-		return errors.New(r.Reason)
+		return i18n.Errorf("%s", r.Reason)
 	}
 	text := manager.RolloutChanged{Rollout: r}.Words()
 	if len(r.Waiting) > 0 {

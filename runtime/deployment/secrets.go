@@ -5,11 +5,11 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
@@ -101,7 +101,7 @@ func (s *Running) secretValue(places []model.SecretUse) (string, error) {
 	case len(missing) == len(uses):
 		return "", &trust.Needed{Folder: s.Source, Uses: secretUses(places)}
 	case s.opt.Secret == nil:
-		return "", errors.New("there is no store of secrets")
+		return "", i18n.Errorf("there is no store of secrets")
 	}
 	return s.opt.Secret(ref.Name)
 }
@@ -130,7 +130,7 @@ func (f Record) Generated() ([]api.GeneratedSecret, error) {
 	}
 	var form generatedForm
 	if err != nil || json.Unmarshal([]byte(text), &form) != nil || form.Format != generatedFormat {
-		return nil, fmt.Errorf("read the generated secrets of %s: %s is damaged or of a newer roboconf, or its key %s is "+
+		return nil, i18n.Errorf("read the generated secrets of %s: %s is damaged or of a newer roboconf, or its key %s is "+
 			"not there; restore both, or remove the first to get new passwords", f.Name, filepath.Join(store.Dir, name), store.Key)
 	}
 	return form.Secrets, nil

@@ -3,10 +3,10 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -45,7 +45,7 @@ func nearestMachine(ctx context.Context, f Record, here platform.Provider, path 
 		if scopes != nil {
 			known = "there are " + strings.Join(slices.Compact(scopes), ", ")
 		}
-		return platform.Machine{}, fmt.Errorf("find the machine of %s: %s has none; %s", path, f.Name, known)
+		return platform.Machine{}, i18n.Errorf("find the machine of %s: %s has none; %s", path, f.Name, known)
 	}
 	return slices.MaxFunc(all, func(x, y platform.Machine) int {
 		return cmp.Or(len(x.Key.Scope)-len(y.Key.Scope), x.Key.Gen-y.Key.Gen)

@@ -2,9 +2,9 @@ package deployment
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 )
 
@@ -37,7 +37,7 @@ func (s *Running) writeDurations(app *model.Application) error {
 	}
 	rules, err := json.Marshal(script)
 	if err != nil {
-		return fmt.Errorf("write how long recipes last: %w", err)
+		return i18n.Errorf("write how long recipes last: %w", err)
 	}
 	return writePrivate(to, rules)
 }

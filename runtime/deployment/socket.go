@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -36,7 +37,7 @@ func (f Record) MakeSocket() (string, error) {
 		}
 	}
 	if err != nil {
-		return "", fmt.Errorf("make a folder for the control socket: %w", err)
+		return "", i18n.Errorf("make a folder for the control socket: %w", err)
 	}
 	at := filepath.Join(dir, socketName)
 	return at, writePrivate(f.path(socketFile), []byte(at))
@@ -62,7 +63,7 @@ func (f Record) RemoveSocket() error {
 	}
 	for _, file := range []string{at, filepath.Dir(at), f.path(socketFile)} {
 		if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("remove the control socket: %w", err)
+			return i18n.Errorf("remove the control socket: %w", err)
 		}
 	}
 	return nil

@@ -3,11 +3,11 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -50,7 +50,7 @@ func (f Record) withAdvice(err error) error {
 	if !errors.Is(err, store.ErrDamaged) {
 		return err
 	}
-	return fmt.Errorf("%w; the machines go on, but what was known of them is lost: put a whole copy of that file back, "+
+	return i18n.Errorf("%w; the machines go on, but what was known of them is lost: put a whole copy of that file back, "+
 		"or end them with all that they hold by roboconf down %s, then roboconf up makes everything anew", err, shellword.File(f.Reference()))
 }
 

@@ -3,10 +3,10 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -30,9 +30,9 @@ func (f Record) immovable() error {
 	defer provider.Close()
 	switch claimer, is := provider.(platform.Claimer); {
 	case !is:
-		return fmt.Errorf("its machines are %s, whose agents only reach the manager that made them", f.Machines)
+		return i18n.Errorf("its machines are %s, whose agents only reach the manager that made them", f.Machines)
 	case f.Broker != brokers.Embedded || f.Next != nil:
-		return errors.New("its agents use another broker than the embedded one")
+		return i18n.Errorf("its agents use another broker than the embedded one")
 	default:
 		return claimer.Immovable()
 	}
@@ -47,7 +47,7 @@ func (r *restoration) findMachines(ctx context.Context) error {
 		return nil
 	}
 	if err := r.immovable(); err != nil {
-		return fmt.Errorf("%w, so they cannot be taken over; %s", err, advice)
+		return i18n.Errorf("%w, so they cannot be taken over; %s", err, advice)
 	}
 	found, highest, problems := r.claimMachines(ctx)
 	for _, f := range r.each() {
@@ -56,7 +56,7 @@ func (r *restoration) findMachines(ctx context.Context) error {
 			return err
 		}
 		if found == nil && slices.ContainsFunc(app.Statuses, func(st manager.Status) bool { return st.MachineID != "" }) {
-			none := errors.New("none of its machines answers at its targets; if they are gone, " + advice)
+			none := i18n.Errorf("none of its machines answers at its targets; if they are gone, " + advice)
 			return errors.Join(append([]error{none}, problems...)...)
 		}
 	}
@@ -88,7 +88,7 @@ func (f Record) claimMachines(ctx context.Context) (found []manager.FoundMachine
 	work.Wait()
 	for n, m := range all {
 		if errs[n] != nil {
-			problems = append(problems, fmt.Errorf("%s: %w", m.Key.Scope, errs[n]))
+			problems = append(problems, i18n.Errorf("%s: %w", m.Key.Scope, errs[n]))
 			continue
 		}
 		found = append(found, manager.FoundMachine{App: m.Key.App, Path: m.Key.Scope, Gen: m.Key.Gen, ID: m.ID})
@@ -125,6 +125,6 @@ func (f Record) superseded() error {
 	if !f.Superseded {
 		return nil
 	}
-	return fmt.Errorf("%s is not managed here any more: %w; its old state can be deleted: %s",
+	return i18n.Errorf("%s is not managed here any more: %w; its old state can be deleted: %s",
 		In(f.Name, f.Environment), target.ErrSuperseded, f.Dir)
 }

@@ -3,13 +3,13 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -208,7 +208,7 @@ func (s *Running) awaitProgress(ctx context.Context, progress func(string), pend
 		return !slices.ContainsFunc(a.Statuses, pending)
 	})
 	if within.Err() != nil {
-		return errors.New("no end of " + s.describePending(pending))
+		return i18n.Errorf("no end of %s", s.describePending(pending))
 	}
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
@@ -244,7 +245,7 @@ func (s *Running) checkSecrets(names []string) error {
 	var missing []string
 	for _, name := range names {
 		if s.opt.Secret == nil {
-			return errors.New("its machines need secrets, and there is no store of them")
+			return i18n.Errorf("its machines need secrets, and there is no store of them")
 		}
 		if _, err := s.opt.Secret(name); errors.Is(err, secret.ErrNone) {
 			missing = append(missing, name)

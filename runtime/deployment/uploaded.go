@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
@@ -39,7 +39,7 @@ func (s *Running) JoinUploaded(ctx context.Context, files string) error {
 		return err
 	}
 	if _, absent := s.Of(name); absent == nil {
-		return fmt.Errorf("add %s: the deployment has an application of that name; apply the files to it", name)
+		return i18n.Errorf("add %s: the deployment has an application of that name; apply the files to it", name)
 	}
 	return s.Audit(ctx, "add the application "+name, func() error {
 		dir := s.path(uploadedFolder, strings.ToLower(rand.Text())) // so it inherits no trust from an earlier one

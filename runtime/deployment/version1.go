@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/updates"
@@ -106,7 +106,7 @@ func (f Record) viewsOfVersion1(ctx context.Context, take func(api.View) error) 
 		if part.Application != nil {
 			event, err := manager.DecodeEvent(part.Application)
 			if err != nil {
-				return fmt.Errorf("read the state of the deployment: %w", err)
+				return i18n.Errorf("read the state of the deployment: %w", err)
 			}
 			do, _ := event.(manager.Do)
 			create, _ := do.Op.(manager.Create)

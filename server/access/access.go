@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -69,9 +70,9 @@ func (s *Store) AddToken(g api.Grant) (api.Credential, error) {
 	kept := s.without(func(e entry) bool { return e.Name == g.Name && e.expired() })
 	switch {
 	case slices.ContainsFunc(kept, func(e entry) bool { return e.Name == g.Name }):
-		return api.Credential{}, fmt.Errorf("there is a token %s already: remove it, or choose another name", g.Name)
+		return api.Credential{}, i18n.Errorf("there is a token %s already: remove it, or choose another name", g.Name)
 	case count(kept, func(e entry) bool { return e.Kind == token }) >= maxTokens:
-		return api.Credential{}, fmt.Errorf("there are %d tokens already: remove one", maxTokens)
+		return api.Credential{}, i18n.Errorf("there are %d tokens already: remove one", maxTokens)
 	}
 	return s.add(kept, token, g)
 }
@@ -191,7 +192,7 @@ func (s *Store) Remove(names ...string) error {
 	defer s.mu.Unlock()
 	for _, name := range names {
 		if !slices.ContainsFunc(s.entries, func(e entry) bool { return e.Name == name }) {
-			return fmt.Errorf("there is no token %q; nothing was removed", name)
+			return i18n.Errorf("there is no token %q; nothing was removed", name)
 		}
 	}
 	return s.save(s.without(func(e entry) bool { return slices.Contains(names, e.Name) }))

@@ -1,10 +1,10 @@
 package access
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/roboconf/workbench/internal/codec/jsonfile"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -39,7 +39,7 @@ func (e entry) expired() bool {
 func Open(file string) (*Store, error) {
 	content, err := jsonfile.Read[stored](file, formatVersion)
 	if err != nil {
-		return nil, fmt.Errorf("read the tokens: %w", err)
+		return nil, i18n.Errorf("read the tokens: %w", err)
 	}
 	return &Store{file: file, entries: content.Entries, changed: make(chan struct{})}, nil
 }
@@ -47,7 +47,7 @@ func Open(file string) (*Store, error) {
 // save replaces the entries, unless they cannot be written.
 func (s *Store) save(entries []entry) error {
 	if err := jsonfile.Write(s.file, stored{formatVersion, entries}); err != nil {
-		return fmt.Errorf("store the tokens: %w", err)
+		return i18n.Errorf("store the tokens: %w", err)
 	}
 	close(s.changed)
 	s.entries, s.changed = entries, make(chan struct{})

@@ -7,7 +7,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"net/http"
@@ -18,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -69,7 +69,7 @@ func (s *Site) Audit() (list []api.AuditRecord, _ error) {
 	for _, name := range []auditFile{changes + olderSuffix, changes, otherRequests + olderSuffix, otherRequests} {
 		text, err := os.ReadFile(filepath.Join(s.audit.dir, string(name)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("read the audit: %w", err)
+			return nil, i18n.Errorf("read the audit: %w", err)
 		}
 		for line := range bytes.Lines(text) {
 			if r := (api.AuditRecord{}); json.Unmarshal(line, &r) == nil { // a full disk cuts lines

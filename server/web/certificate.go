@@ -8,11 +8,11 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
-	"fmt"
 	"net"
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -28,7 +28,7 @@ type certificate struct {
 func loadCertificate(file, keyFile string) (*certificate, error) {
 	pair, err := tls.LoadX509KeyPair(file, keyFile)
 	if err != nil {
-		return nil, fmt.Errorf("read the certificate %s and its key %s: %w", file, keyFile, err)
+		return nil, i18n.Errorf("read the certificate %s and its key %s: %w", file, keyFile, err)
 	}
 	return &certificate{file: file, keyFile: keyFile, pair: &pair, read: time.Now()}, nil
 }
@@ -72,7 +72,7 @@ func ownCertificate(file, host string) (*certificate, error) {
 		err = atomicfile.Write(file, text, 0o600)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate for %s: %w", host, err)
+		return nil, i18n.Errorf("make a certificate for %s: %w", host, err)
 	}
 	return loadCertificate(file, file)
 }

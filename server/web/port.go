@@ -20,6 +20,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/runtime/api"
 )
@@ -50,15 +51,15 @@ func checkSettings(q api.ListenSettings) error {
 	switch {
 	case q == api.ListenSettings{}:
 	case q.Listen == "":
-		return errors.New("the address to listen on is missing")
+		return i18n.Errorf("the address to listen on is missing")
 	case err != nil || notNumber != nil:
-		return fmt.Errorf("%q is not HOST:PORT; write 127.0.0.1:8181 for this host, or 0.0.0.0:8181 for all", q.Listen)
+		return i18n.Errorf("%q is not HOST:PORT; write 127.0.0.1:8181 for this host, or 0.0.0.0:8181 for all", q.Listen)
 	case q.URL != "" && (notURL != nil || u.Hostname() == "" || u.String() != "https://"+u.Host):
-		return fmt.Errorf("the URL %q is not https://HOST or https://HOST:PORT", q.URL)
+		return i18n.Errorf("the URL %q is not https://HOST or https://HOST:PORT", q.URL)
 	case (q.Certificate == "") != (q.Key == ""):
-		return errors.New("give both a certificate and its key, or neither")
+		return i18n.Errorf("give both a certificate and its key, or neither")
 	case q.Key != "" && (!filepath.IsAbs(q.Certificate) || !filepath.IsAbs(q.Key)):
-		return errors.New("the certificate and its key need absolute paths, on the host of the manager")
+		return i18n.Errorf("the certificate and its key need absolute paths, on the host of the manager")
 	}
 	return nil
 }

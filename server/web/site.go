@@ -6,7 +6,6 @@ package web
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/codec/jsonfile"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/server/access"
 )
@@ -58,7 +58,7 @@ func Open(dir string, log *slog.Logger, handlers func(*Guard) Handlers) (*Site, 
 	s := &Site{Guard: &Guard{Tokens: tokens}, dir: dir, log: log, audit: audit{dir: dir}}
 	s.handlers = sync.OnceValue(func() Handlers { return handlers(s.Guard) })
 	if s.settings, err = jsonfile.Read[settings](filepath.Join(dir, settingsFile), formatVersion); err != nil {
-		return nil, fmt.Errorf("read where the manager listens: %w", err)
+		return nil, i18n.Errorf("read where the manager listens: %w", err)
 	}
 	isValid := func(t api.Token) bool { return time.Now().Before(t.Expires) }
 	if s.settings.Listen == "" && !slices.ContainsFunc(tokens.List(), isValid) {
@@ -147,7 +147,7 @@ func (s *Site) save(next settings) error {
 		return nil
 	}
 	if err := jsonfile.Write(filepath.Join(s.dir, settingsFile), next); err != nil {
-		return fmt.Errorf("store where the manager listens: %w", err)
+		return i18n.Errorf("store where the manager listens: %w", err)
 	}
 	s.settings = next
 	return nil

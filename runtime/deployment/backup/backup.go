@@ -19,6 +19,8 @@ import (
 	"path"
 	"path/filepath"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 const (
@@ -77,7 +79,7 @@ type tally struct {
 // add passes the content of an entry on.
 func (t *tally) add(h *tar.Header, from io.Reader, to io.Writer) error {
 	if t.entries++; t.entries > maxEntries || h.Size > maxBytes-t.bytes {
-		return fmt.Errorf("a backup has at most %d files and %d GiB", maxEntries, maxBytes>>30)
+		return i18n.Errorf("a backup has at most %d files and %d GiB", maxEntries, maxBytes>>30)
 	}
 	if t.bytes += h.Size; h.Typeflag == tar.TypeDir {
 		return nil
@@ -105,7 +107,7 @@ func Write(w io.Writer, m Manifest, dir fs.FS) error {
 	m.Format = format
 	text, err := json.MarshalIndent(m, "", "  ")
 	if len(text) > maxManifest {
-		return fmt.Errorf("a backup has at most %d MiB of secrets", maxManifest>>20)
+		return i18n.Errorf("a backup has at most %d MiB of secrets", maxManifest>>20)
 	}
 	if err = cmp.Or(err, addText(manifestName, text)); err != nil {
 		return err
@@ -135,7 +137,7 @@ func Write(w io.Writer, m Manifest, dir fs.FS) error {
 }
 
 // ErrForeign reports a file of another kind.
-var ErrForeign = errors.New("it is no backup of a manager")
+var ErrForeign = i18n.Errorf("it is no backup of a manager")
 
 // Verify reads a whole archive, and returns its manifest if nothing is wrong with it.
 func Verify(r io.Reader) (Manifest, error) {
@@ -181,9 +183,9 @@ func read(r io.Reader, take func(h *tar.Header, content func(io.Writer) error) e
 		case h.Name == sumsName:
 			return m, damaged(readEnd(in, zipped, all.sums.Bytes()))
 		case !filepath.IsLocal(h.Name) || path.Clean(h.Name) != h.Name:
-			return m, fmt.Errorf("its entry %q is no path inside the backup", h.Name)
+			return m, i18n.Errorf("its entry %q is no path inside the backup", h.Name)
 		case h.Typeflag != tar.TypeReg && h.Typeflag != tar.TypeDir:
-			return m, fmt.Errorf("its entry %q is neither a file nor a folder", h.Name)
+			return m, i18n.Errorf("its entry %q is neither a file nor a folder", h.Name)
 		}
 		if err := take(h, func(to io.Writer) error { return all.add(h, in, to) }); err != nil {
 			return m, damaged(err)
@@ -205,7 +207,7 @@ func readManifest(in *tar.Reader, all *tally) (m Manifest, err error) {
 	}
 	switch {
 	case m.Format > format:
-		return m, fmt.Errorf("it has the format %d, and this roboconf reads %d; use a newer one", m.Format, format)
+		return m, i18n.Errorf("it has the format %d, and this roboconf reads %d; use a newer one", m.Format, format)
 	case err == nil && (m.Format < 1 || !IsName(m.Application)):
 		return m, ErrForeign
 	}
@@ -221,9 +223,9 @@ func IsName(name string) bool {
 func readEnd(in *tar.Reader, zipped io.Reader, sums []byte) error {
 	stored, err := io.ReadAll(io.LimitReader(in, int64(len(sums))+1))
 	if err != nil || !bytes.Equal(stored, sums) {
-		return cmp.Or(err, errors.New("its checksums are wrong"))
+		return cmp.Or(err, i18n.Errorf("its checksums are wrong"))
 	}
-	more := errors.New("something follows its checksums")
+	more := i18n.Errorf("something follows its checksums")
 	if _, err := in.Next(); err != io.EOF {
 		return cmp.Or(err, more)
 	}
@@ -239,7 +241,7 @@ func damaged(err error) error {
 	case err == nil || errors.As(err, new(*fs.PathError)):
 		return err
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("it is truncated")
+		return i18n.Errorf("it is truncated")
 	}
-	return fmt.Errorf("it is damaged: %w", err)
+	return i18n.Errorf("it is damaged: %w", err)
 }

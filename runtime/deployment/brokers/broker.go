@@ -2,13 +2,13 @@ package brokers
 
 import (
 	"context"
-	"errors"
 	"net"
 	"net/url"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -84,7 +84,7 @@ func (b *broker) current() *Process {
 	return b.run
 }
 
-var errStopped = errors.New("the broker does not run at the moment")
+var errStopped = i18n.Errorf("the broker does not run at the moment")
 
 func (b *broker) dialCurrent(ctx context.Context, network, address string) (net.Conn, error) {
 	if p := b.current(); p != nil {

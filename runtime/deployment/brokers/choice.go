@@ -6,14 +6,13 @@ package brokers
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"net/netip"
 	"net/url"
 	"os"
 	"regexp"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/daemon"
 	"github.com/roboconf/workbench/runtime/bus"
 )
@@ -68,17 +67,17 @@ func (c Choice) settings() (bus.Settings, error) {
 	address := string(c)
 	if !strings.HasPrefix(address, "amqp://") && !strings.HasPrefix(address, "amqps://") {
 		const known = "embedded, beside, rabbitmq, container, amqp://HOST, amqps://HOST"
-		return bus.Settings{}, fmt.Errorf("use the broker %q: it is none of %s", c.Redacted(), known)
+		return bus.Settings{}, i18n.Errorf("use the broker %q: it is none of %s", c.Redacted(), known)
 	}
 	s, err := bus.ParseURL(withFilesOfCaller(address))
 	if err != nil {
-		return bus.Settings{}, fmt.Errorf("use the broker %s: %w", c.Redacted(), err)
+		return bus.Settings{}, i18n.Errorf("use the broker %s: %w", c.Redacted(), err)
 	}
 	s.User = cmp.Or(s.User, os.Getenv("ROBOCONF_BROKER_USER"))
 	s.Password = cmp.Or(s.Password, os.Getenv("ROBOCONF_BROKER_PASSWORD"))
 	if s.Cert == "" && (s.User == "" || s.Password == "") {
 		const advice = "set ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD"
-		return bus.Settings{}, fmt.Errorf("use the broker %s: no credentials; %s", c.Redacted(), advice)
+		return bus.Settings{}, i18n.Errorf("use the broker %s: no credentials; %s", c.Redacted(), advice)
 	}
 	return s, nil
 }
@@ -108,14 +107,14 @@ type Network struct {
 func (c Choice) For(n Network) (Choice, error) {
 	switch {
 	case c == Sidecar && !n.Sidecar:
-		return "", errors.New("use the broker beside: it stands among machines that are containers, " +
+		return "", i18n.Errorf("use the broker beside: it stands among machines that are containers, " +
 			"and these are processes; embedded serves them")
 	case n.Apart == "":
 		return c, nil
 	case c == Embedded:
 		return Sidecar, nil
 	case c == RabbitMQ, c == Container:
-		return "", fmt.Errorf("use the broker %s: machines could not reach it: %s; "+
+		return "", i18n.Errorf("use the broker %s: machines could not reach it: %s; "+
 			"beside serves them, or the address of one that they reach", c, n.Apart)
 	}
 	return c, nil

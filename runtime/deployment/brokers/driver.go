@@ -2,12 +2,11 @@ package brokers
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 )
@@ -80,13 +79,13 @@ type State struct {
 }
 
 // ErrNotRunning reports that an own broker is only reached through the manager.
-var ErrNotRunning = errors.New("its broker is reached only while its manager runs; start it with roboconf up")
+var ErrNotRunning = i18n.Errorf("its broker is reached only while its manager runs; start it with roboconf up")
 
 func (all Drivers) driver(c Choice) (Driver, error) {
 	if d := all.Own[c]; d != nil {
 		return d, nil
 	}
-	return nil, fmt.Errorf("use the broker %s: it has no driver", c)
+	return nil, i18n.Errorf("use the broker %s: it has no driver", c)
 }
 
 // Remove removes the brokers of a deployment that no process manages.

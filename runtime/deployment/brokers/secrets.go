@@ -5,11 +5,11 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -37,7 +37,7 @@ func (d Deployment) readSecrets() (secrets, error) {
 		err = json.Unmarshal(text, &s)
 	}
 	if err != nil {
-		return s, fmt.Errorf("read the credentials of the deployment: %w; roboconf down removes it", err)
+		return s, i18n.Errorf("read the credentials of the deployment: %w; roboconf down removes it", err)
 	}
 	return s, nil
 }
@@ -46,7 +46,7 @@ func (d Deployment) writeSecrets(s secrets) error {
 	file := filepath.Join(d.Dir, secretsFile)
 	text, _ := json.Marshal(s) // it has only strings
 	if err := atomicfile.Write(file, text, 0o600); err != nil {
-		return fmt.Errorf("write %s: %w", file, err)
+		return i18n.Errorf("write %s: %w", file, err)
 	}
 	return nil
 }

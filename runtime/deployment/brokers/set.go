@@ -3,11 +3,11 @@ package brokers
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -67,7 +67,7 @@ func (s *Set) open(ctx context.Context) (err error) {
 	s.watch(s.broker)
 	if next := s.state.Next; next != nil {
 		if s.next, err = s.cfg.open(ctx, next.Broker, next.Address); err != nil {
-			return fmt.Errorf("go on to the broker %s, to which agents have gone: %w; "+
+			return i18n.Errorf("go on to the broker %s, to which agents have gone: %w; "+
 				"when that cannot be mended, roboconf down takes everything away", next.Broker, err)
 		}
 		s.watch(s.next)
@@ -86,7 +86,7 @@ func (s *Set) place() error {
 	case err != nil || fit == s.state.Broker:
 		return err
 	case s.state.Address != "" || s.state.Next != nil: // its machines know its address
-		return fmt.Errorf("start the broker %s: the machines that know it do not reach it: %s; "+
+		return i18n.Errorf("start the broker %s: the machines that know it do not reach it: %s; "+
 			"use the engine that they were made with, or roboconf down first", s.state.Broker, apart)
 	}
 	s.cfg.Progress("the broker runs in a container beside the machines: " + apart)
@@ -153,10 +153,10 @@ func (s *Set) Letters(ctx context.Context, q api.LetterRequest) (api.Letters, er
 func (s *Set) Stop(ctx context.Context) error {
 	st, b := s.current()
 	if b.driver == nil {
-		return fmt.Errorf("%s is somebody else's broker: it is stopped and started where it runs", st.Broker)
+		return i18n.Errorf("%s is somebody else's broker: it is stopped and started where it runs", st.Broker)
 	}
 	if st.Next != nil {
-		return fmt.Errorf("agents are still going from the broker %s to %s; try again when that is over",
+		return i18n.Errorf("agents are still going from the broker %s to %s; try again when that is over",
 			st.Broker, st.Next.Broker)
 	}
 	if err := b.stop(ctx, b.current()); err != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -55,14 +56,14 @@ func (s *Set) Switch(ctx context.Context, choice Choice, progress func(string)) 
 	}
 	now, _ := s.current()
 	if now.Next != nil && now.Next.Broker != name {
-		return fmt.Errorf("use the broker %s: agents are still going from %s to %s; try again when that is over",
+		return i18n.Errorf("use the broker %s: agents are still going from %s to %s; try again when that is over",
 			name, now.Broker, now.Next.Broker)
 	}
 	if now.Next != nil || now.Broker == name {
 		return nil
 	}
 	if err := s.forward(progress, func() error { return s.switchTo(ctx, name, choice) }); err != nil {
-		return fmt.Errorf("use the broker %s: %w; the deployment stays with %s", name, err, now.Broker)
+		return i18n.Errorf("use the broker %s: %w; the deployment stays with %s", name, err, now.Broker)
 	}
 	return nil
 }
@@ -111,7 +112,7 @@ func (s *Set) Await(ctx context.Context, timeout time.Duration) error {
 		case <-tick.C:
 		case <-ctx.Done():
 			reason := cmp.Or(st.Reason, st.Status.String())
-			return fmt.Errorf("the broker cannot be used, so nobody can ask the agents (%s)", reason)
+			return i18n.Errorf("the broker cannot be used, so nobody can ask the agents (%s)", reason)
 		}
 	}
 }

@@ -2,10 +2,9 @@ package faults
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -17,9 +16,9 @@ func (s *Injector) stopBroker(ctx context.Context, f fault.Fault) error {
 	case only && away:
 		return nil
 	case only:
-		return errors.New("the broker runs already")
+		return i18n.Errorf("the broker runs already")
 	case away:
-		return errors.New("the broker is stopped already; broker start ends that")
+		return i18n.Errorf("the broker is stopped already; broker start ends that")
 	}
 	s.set(ended, place{}, f.Fault(), "broker start")
 	if err := s.o.StopBroker(ctx); err != nil {
@@ -47,7 +46,7 @@ func (s *Injector) restoreBroker(ctx context.Context, f fault.Fault) error {
 func (s *Injector) startBroker(ctx context.Context) error {
 	s.cancelRestart()
 	if err := s.o.StartBroker(ctx); err != nil {
-		return fmt.Errorf("%w; broker start tries again", err)
+		return i18n.Errorf("%w; broker start tries again", err)
 	}
 	s.clear(ended, place{})
 	s.reunited()

@@ -8,12 +8,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -96,11 +96,11 @@ func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 	s.doing.Lock()
 	defer s.doing.Unlock()
 	if err := s.do(ctx, app, f); err != nil {
-		return fmt.Errorf("%s: %w", f.Fault(), err)
+		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
 	s.o.Tell("fault: " + f.Fault())
 	if err := s.restoreBroker(ctx, f); err != nil {
-		return fmt.Errorf("%s: %w", f.Fault(), err)
+		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Stop:
 		if s.holds(paused, place{app, f.Machine}) {
-			return errors.New("it stands still; heal it first")
+			return i18n.Errorf("it stands still; heal it first")
 		}
 		return s.endAgent(ctx, place{app, f.Machine}, "halt", target.EndAgent)
 	case fault.Kill:
@@ -124,7 +124,7 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	case fault.Evict:
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return evict(ctx, m) })
 	case fault.Wipe, fault.Split:
-		return errors.New("only a simulation can do that; in a cluster, evict gives a machine an empty disk")
+		return i18n.Errorf("only a simulation can do that; in a cluster, evict gives a machine an empty disk")
 	case fault.Pause:
 		return s.withInner(place{app, f.Machine}, func(m Machine) error { return s.pause(ctx, m) })
 	case fault.Heal:
@@ -134,9 +134,9 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	case fault.StopBroker, fault.StartBroker, fault.RestartBroker:
 		return s.stopBroker(ctx, f)
 	case fault.Fail:
-		return errors.New("recipes of real machines fail by themselves: the simulation alone can make them")
+		return i18n.Errorf("recipes of real machines fail by themselves: the simulation alone can make them")
 	case fault.Duplicate:
-		return errors.New("a broker repeats only what was not confirmed: reset breaks a connection in the middle of that")
+		return i18n.Errorf("a broker repeats only what was not confirmed: reset breaks a connection in the middle of that")
 	}
 	return s.changeLinks(ctx, app, f)
 }
@@ -175,7 +175,7 @@ func (s *Injector) hostOf(at place) (m Machine, found bool) {
 func evict(ctx context.Context, m Machine) error {
 	e, can := target.As[target.Evicter](m.Handler, m.Properties)
 	if !can {
-		return fmt.Errorf("no engine brings this machine back; destroy loses its disk too: %w", errors.ErrUnsupported)
+		return i18n.Errorf("no engine brings this machine back; destroy loses its disk too: %w", errors.ErrUnsupported)
 	}
 	return e.Evict(ctx, m.Spec)
 }
@@ -183,7 +183,7 @@ func evict(ctx context.Context, m Machine) error {
 func killService(ctx context.Context, m Machine, path string) error {
 	k, can := m.Handler.(target.ServiceKiller)
 	if !can {
-		return fmt.Errorf("the target %s cannot kill a service: %w", m.Describe().Handler, errors.ErrUnsupported)
+		return i18n.Errorf("the target %s cannot kill a service: %w", m.Describe().Handler, errors.ErrUnsupported)
 	}
 	return k.KillService(ctx, m.Spec, path)
 }
@@ -206,7 +206,7 @@ func (s *Injector) withInner(at place, do func(Machine) error) error {
 func inject(ctx context.Context, m Machine, what target.FaultKind) error {
 	b, can := m.Handler.(target.FaultInjector)
 	if !can {
-		return fmt.Errorf("%s: the target %s cannot do that: %w", what, m.Describe().Handler, errors.ErrUnsupported)
+		return i18n.Errorf("%s: the target %s cannot do that: %w", what, m.Describe().Handler, errors.ErrUnsupported)
 	}
 	return b.Harm(ctx, m.Spec, what)
 }
@@ -249,7 +249,7 @@ func (s *Injector) destroy(ctx context.Context, m Machine) error {
 // endAgent ends a running agent.
 func (s *Injector) endAgent(ctx context.Context, at place, verb string, what target.FaultKind) error {
 	if s.holds(down, at) {
-		return fmt.Errorf("no agent runs at %s now", at.path)
+		return i18n.Errorf("no agent runs at %s now", at.path)
 	}
 	return s.end(ctx, at, verb, what)
 }
@@ -292,7 +292,7 @@ func over(ctx context.Context, m Machine) error {
 			return err
 		}
 		if err := target.Pause(ctx, 20*time.Millisecond); err != nil {
-			return fmt.Errorf("its agent still finishes what it does: %w", err)
+			return i18n.Errorf("its agent still finishes what it does: %w", err)
 		}
 	}
 }

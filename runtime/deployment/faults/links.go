@@ -4,13 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"os"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/freeport"
@@ -46,7 +46,7 @@ func Open(o Options) (*Injector, error) {
 		err = json.Unmarshal(text, &known)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the addresses that agents were told: %w; roboconf down removes them", err)
+		return nil, i18n.Errorf("read the addresses that agents were told: %w; roboconf down removes them", err)
 	}
 	for _, k := range known {
 		if !o.Ours(k.Server) {
@@ -56,7 +56,7 @@ func Open(o Options) (*Injector, error) {
 		if err != nil {
 			s.Close()
 			const advice = "try again when it is free, or end what has it"
-			return nil, fmt.Errorf("%s: %w; the agent of %s knows this address: %s", opening, err, k.Key.Scope, advice)
+			return nil, i18n.Errorf("%s: %w; the agent of %s knows this address: %s", opening, err, k.Key.Scope, advice)
 		}
 		s.serve(k, l)
 	}
@@ -109,11 +109,11 @@ func (s *Injector) link(key target.Key, server string) (*link, error) {
 	k := &link{Key: key, Server: server}
 	host, _, err := net.SplitHostPort(server)
 	if err != nil {
-		return k, fmt.Errorf("read the address of the broker: %w", err)
+		return k, i18n.Errorf("read the address of the broker: %w", err)
 	}
 	l, err := freeport.Listen(host) // the next process needs the same port
 	if err != nil {
-		return k, fmt.Errorf("%s: %w", opening, err)
+		return k, i18n.Errorf("%s: %w", opening, err)
 	}
 	s.serve(k, l)
 	return k, nil
@@ -127,7 +127,7 @@ func (s *Injector) save() error {
 		err = atomicfile.Write(s.o.File, text, 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("keep the addresses that agents are told: %w", err)
+		return i18n.Errorf("keep the addresses that agents are told: %w", err)
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (s *Injector) changeLinks(ctx context.Context, app string, f fault.Fault) e
 	case fault.Reset:
 		return s.reset(placeOf(app, f.Machine))
 	}
-	return fmt.Errorf("%T is no fault that is known here", f)
+	return i18n.Errorf("%T is no fault that is known here", f)
 }
 
 // plug disconnects or connects the network of a machine. Without a network of its own, done is false; its links can be cut instead.
@@ -199,7 +199,7 @@ func (s *Injector) linked(at place) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !slices.ContainsFunc(s.links, func(k *link) bool { return at == (place{}) || k.at() == at }) {
-		return errors.New("the broker is reached at its own address: only the way to a broker of this host can be harmed")
+		return i18n.Errorf("the broker is reached at its own address: only the way to a broker of this host can be harmed")
 	}
 	return nil
 }

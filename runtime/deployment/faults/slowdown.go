@@ -3,9 +3,9 @@ package faults
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -25,7 +25,7 @@ type slowdown struct {
 func (s *Injector) slowDown(ctx context.Context, at place, factor float64) error {
 	m, err := s.machine(at)
 	if err != nil {
-		return fmt.Errorf("%w: a recipe cannot be slowed down alone, its whole machine can", err)
+		return i18n.Errorf("%w: a recipe cannot be slowed down alone, its whole machine can", err)
 	}
 	processor, has := m.Handler.(target.CPUThrottler)
 	if has {
@@ -35,7 +35,7 @@ func (s *Injector) slowDown(ctx context.Context, at place, factor float64) error
 		}
 	}
 	if _, suspends := m.Handler.(target.FaultInjector); !has && !suspends && factor > 1 {
-		return fmt.Errorf("the target %s cannot slow down a machine: %w", m.Describe().Handler, errors.ErrUnsupported)
+		return i18n.Errorf("the target %s cannot slow down a machine: %w", m.Describe().Handler, errors.ErrUnsupported)
 	}
 	s.endSlowdown(at)
 	if factor <= 1 {

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -65,7 +66,7 @@ func Open(file string, most int64) (*Log, error) {
 func (b *Log) append() (*os.File, error) {
 	f, err := os.OpenFile(b.file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("open the log of recipes: %w", err)
+		return nil, i18n.Errorf("open the log of recipes: %w", err)
 	}
 	return f, nil
 }

@@ -6,10 +6,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -53,7 +53,7 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("read the log of recipes: %w", err)
+			return i18n.Errorf("read the log of recipes: %w", err)
 		}
 		defer f.Close()
 		files = append([]*os.File{f}, files...)
@@ -74,7 +74,7 @@ func (c *Cursor) Read(file string, take func(api.LogLine) error) error {
 			}
 		}
 		if err := in.Err(); err != nil {
-			return fmt.Errorf("read the log of recipes: %w", err)
+			return i18n.Errorf("read the log of recipes: %w", err)
 		}
 	}
 	return nil

@@ -4,11 +4,11 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/pem"
-	"fmt"
 	"strings"
 
 	"software.sslmate.com/src/go-pkcs12"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
@@ -64,12 +64,12 @@ func (client) ConvertCertificate(s *bus.Settings, passphrase string) error {
 	}
 	key, own, above, err := pkcs12.DecodeChain([]byte(s.Cert), passphrase)
 	if err != nil {
-		return fmt.Errorf("read the certificate of the client, "+
+		return i18n.Errorf("read the certificate of the client, "+
 			"which is neither PEM nor a PKCS#12 file that ROBOCONF_BROKER_KEY_PASSWORD opens: %w", err)
 	}
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return fmt.Errorf("read the key of the client: %w", err)
+		return i18n.Errorf("read the key of the client: %w", err)
 	}
 	var text strings.Builder
 	for _, c := range append([]*x509.Certificate{own}, above...) {

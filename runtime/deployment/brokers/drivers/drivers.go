@@ -5,13 +5,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"os"
 	"path/filepath"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
@@ -33,12 +33,12 @@ func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 	users := []broker.User{broker.User(s.Manager)}
 	b, err := broker.Open(broker.Config{Dir: filepath.Join(s.Dir, "broker"), Log: s.Log, Users: users})
 	if err != nil {
-		return nil, fmt.Errorf("start the broker: %w", err)
+		return nil, i18n.Errorf("start the broker: %w", err)
 	}
 	listener, err := net.Listen("tcp", cmp.Or(s.Address, netip.AddrPortFrom(s.Here, 0).String()))
 	if err != nil {
 		const advice = "machines know this address: try again when it is free, or end what has it"
-		return nil, errors.Join(fmt.Errorf("start the broker: %w; %s", err, advice), b.Close())
+		return nil, errors.Join(i18n.Errorf("start the broker: %w; %s", err, advice), b.Close())
 	}
 	ended := make(chan struct{})
 	go func() {

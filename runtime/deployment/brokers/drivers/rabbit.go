@@ -2,12 +2,12 @@ package drivers
 
 import (
 	"context"
-	"fmt"
 	"net/netip"
 	"os"
 	"path/filepath"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
@@ -20,7 +20,7 @@ func (rabbitProcess) Start(ctx context.Context, s brokers.Spec) (*brokers.Proces
 	s.Progress("starting RabbitMQ as a private process, which takes some seconds")
 	server, err := rabbit.Start(ctx, rabbit.Options{Dir: filepath.Join(s.Dir, "rabbitmq"), IP: s.Here.String()})
 	if err != nil {
-		return nil, fmt.Errorf("start RabbitMQ: %w", err)
+		return nil, i18n.Errorf("start RabbitMQ: %w", err)
 	}
 	at := server.Endpoint()
 	own := settings(at.Address, bus.Account{Name: at.User, Password: at.Password})
@@ -49,7 +49,7 @@ type rabbitContainer struct{}
 func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Process, error) {
 	engine, err := connect(ctx, s.Deployment)
 	if err != nil {
-		return nil, fmt.Errorf("start RabbitMQ in a container: %w", err)
+		return nil, i18n.Errorf("start RabbitMQ in a container: %w", err)
 	}
 	at, err := netip.ParseAddrPort(s.Address)
 	if err != nil {
@@ -60,7 +60,7 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 	})
 	if err != nil {
 		_ = engine.Close() // the first error matters
-		return nil, fmt.Errorf("start RabbitMQ in a container: %w", err)
+		return nil, i18n.Errorf("start RabbitMQ in a container: %w", err)
 	}
 	stop := func(ctx context.Context) error {
 		defer engine.Close()
@@ -72,7 +72,7 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 func (rabbitContainer) Remove(ctx context.Context, d brokers.Deployment) error {
 	engine, err := connect(ctx, d)
 	if err != nil {
-		return fmt.Errorf("remove RabbitMQ's container: %w", err)
+		return i18n.Errorf("remove RabbitMQ's container: %w", err)
 	}
 	defer engine.Close()
 	return engine.RemoveRabbit(ctx, d.Domain)

@@ -3,13 +3,13 @@ package drivers
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/broker/sidecar"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -26,11 +26,11 @@ type sidecarBroker struct{ command []string }
 func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Process, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("start the broker beside the machines: %w", err)
+			err = i18n.Errorf("start the broker beside the machines: %w", err)
 		}
 	}()
 	if len(d.command) == 0 {
-		return nil, errors.New("its program is not known")
+		return nil, i18n.Errorf("its program is not known")
 	}
 	engine, err := connect(ctx, s.Deployment)
 	if err != nil {
@@ -49,7 +49,7 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 	defer cancel()
 	if err := users.Ensure(first, s.Manager); err != nil {
 		words := b.Words(context.WithoutCancel(ctx))
-		return nil, errors.Join(fmt.Errorf("%w; its last words: %q", err, words), engine.Close())
+		return nil, errors.Join(i18n.Errorf("%w; its last words: %q", err, words), engine.Close())
 	}
 	return &brokers.Process{
 		Settings: settings(netip.AddrPortFrom(b.Address, sidecar.Port).String(), s.Manager), Users: users,
@@ -62,7 +62,7 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {
 	engine, err := connect(ctx, d)
 	if err != nil {
-		return fmt.Errorf("remove the broker beside the machines: %w", err)
+		return i18n.Errorf("remove the broker beside the machines: %w", err)
 	}
 	defer engine.Close()
 	return engine.RemoveBeside(ctx, d.Domain)
