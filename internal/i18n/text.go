@@ -73,6 +73,13 @@ func Raw(s string) Text {
 	return Text(string(verbatim) + s)
 }
 
+// Key returns a constant for a field that has to be a string, such as one of a released type. It gets a translation
+// like any text.
+func Key(constant Text) string { return string(constant) }
+
+// FromKey is the inverse of Key. Any other string stays as it is in all languages.
+func FromKey(key string) Text { return Text(key) }
+
 // RawAll applies Raw to each string.
 func RawAll(list []string) []Text { return convert(list, Raw) }
 

@@ -8,6 +8,8 @@ import (
 	"iter"
 	"slices"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // The kinds of entries.
@@ -38,12 +40,15 @@ type Entry struct {
 	To      string        // new state, of kind State; "" when the instance is gone
 	Text    string        // the reason, in words
 	Problem bool          // something failed
+	// Words is Text as a value that can be translated. An entry that is added needs one of the two.
+	Words i18n.Text
 }
 
 // record is a stored Entry, with less than half of its size.
 type record struct {
-	at         time.Duration
-	path, text string
+	at    time.Duration
+	path  string
+	words i18n.Text
 	*class
 }
 
@@ -67,11 +72,14 @@ type Trace struct {
 
 // Add appends an entry and sets its number.
 func (t *Trace) Add(e Entry) {
+	if e.Words == "" {
+		e.Words = i18n.Raw(e.Text)
+	}
 	if t.n%chunk == 0 { // the first one begins small, because most traces are short
 		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunk), chunk/4)))
 	}
 	last := len(t.chunks) - 1
-	t.chunks[last] = append(t.chunks[last], record{e.At, e.Path, e.Text, t.shared(class{e.Kind, e.From, e.To, e.Problem})})
+	t.chunks[last] = append(t.chunks[last], record{e.At, e.Path, e.Words, t.shared(class{e.Kind, e.From, e.To, e.Problem})})
 	t.n++
 }
 
@@ -102,7 +110,10 @@ func (t *Trace) Len() int { return t.n }
 // At returns the i-th entry.
 func (t *Trace) At(i int) Entry {
 	r := &t.chunks[i/chunk][i%chunk]
-	return Entry{Seq: i, At: r.at, Kind: r.kind, Path: r.path, From: r.from, To: r.to, Text: r.text, Problem: r.problem}
+	return Entry{
+		Seq: i, At: r.at, Kind: r.kind, Path: r.path, From: r.from, To: r.to,
+		Text: r.words.String(), Words: r.words, Problem: r.problem,
+	}
 }
 
 // Since returns the entries from the i-th on.
