@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // State is the state of an instance.
@@ -54,25 +56,28 @@ func (s State) String() string {
 	return fmt.Sprintf("State(%d)", uint8(s))
 }
 
-var stateWords = [...]string{
-	NotDeployed:        "not deployed",
-	Deploying:          "deploying",
-	DeployedStopped:    "stopped",
-	Unresolved:         "unresolved",
-	WaitingForAncestor: "waiting",
-	Starting:           "starting",
-	DeployedStarted:    "started",
-	Stopping:           "stopping",
-	Undeploying:        "undeploying",
-	Problem:            "problem",
+var stateWords = [...]i18n.Text{
+	NotDeployed:        "[[state]]not deployed",
+	Deploying:          "[[state]]deploying",
+	DeployedStopped:    "[[state]]stopped",
+	Unresolved:         "[[state]]unresolved",
+	WaitingForAncestor: "[[state]]waiting",
+	Starting:           "[[state]]starting",
+	DeployedStarted:    "[[state]]started",
+	Stopping:           "[[state]]stopping",
+	Undeploying:        "[[state]]undeploying",
+	Problem:            "[[state]]problem",
 }
 
-// Word returns a short name for users.
-func (s State) Word() string {
+// Word returns Words in English.
+func (s State) Word() string { return s.Words().String() }
+
+// Words returns a short name for users. As an argument of a text, a state gives this name and not that of String.
+func (s State) Words() i18n.Text {
 	if int(s) < len(stateWords) {
 		return stateWords[s]
 	}
-	return s.String()
+	return i18n.Raw(s.String())
 }
 
 // ParseState parses a name in any letter case (LC-4).
@@ -253,3 +258,6 @@ func (f *Failure) Retried() bool {
 	const often = 8
 	return f != nil && !f.Next.IsZero() && (f.Most > 0 || f.Tries <= often && !f.Persistent)
 }
+
+// Words returns the operation and the reason.
+func (f *Failure) Words() i18n.Text { return i18n.Raw(f.String()) }

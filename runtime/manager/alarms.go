@@ -53,7 +53,7 @@ type outbox struct {
 // alarmed passes an alarm on to the channels and to the rules.
 func (m *Manager) alarmed(e Alarm) {
 	a := m.apps[e.App]
-	if a == nil || !m.settings.brakes {
+	if a == nil || !m.settings.since(formatBrakes) {
 		return
 	}
 	m.touch(a)

@@ -295,7 +295,7 @@ func (m *Manager) occur(a *app, o reaction.Occurrence) {
 	m.gateEvent(a, o)
 	m.renewCauses(a, o)
 	rules := a.auto.files().waiting[o.Event]
-	if o.Event == rule.Problem && !o.ByHand && m.settings.guarded {
+	if o.Event == rule.Problem && !o.ByHand && m.settings.since(formatGuards) {
 		rules, o.Dead = m.forProblem(a, rules, o.Instance)
 	}
 	if len(rules) == 0 {
@@ -335,7 +335,7 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 		}
 		last := f.Cause[len(f.Cause)-1]
 		key := reaction.Key(f.Rule, last.Instance)
-		if f.Rule.Effect == reaction.Repaired && !f.Observed && m.settings.guarded &&
+		if f.Rule.Effect == reaction.Repaired && !f.Observed && m.settings.since(formatGuards) &&
 			a.auto.repairQueued(last.Instance) {
 			a.auto.rules.Revoke(key, m.now) // another rule was first
 			continue

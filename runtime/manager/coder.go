@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -119,6 +120,19 @@ func (c *coder) text(s *string) {
 	}
 	*s = string(c.b[:n])
 	c.b = c.b[n:]
+}
+
+// sentence codes a text for users. Formats before 15 have it in English.
+func (c *coder) sentence(t *i18n.Text) {
+	write, read := i18n.Text.Pack, i18n.Unpack
+	if c.format < 15 {
+		write, read = i18n.Text.String, i18n.Raw
+	}
+	stored := write(*t)
+	c.text(&stored)
+	if c.reading {
+		*t = read(stored)
+	}
 }
 
 // word codes a text that occurs often. Decoded copies share their memory.

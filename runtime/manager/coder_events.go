@@ -222,14 +222,3 @@ func (c *coder) to(t *message.Target) {
 	c.text(&t.Path)
 	c.text(&t.Prefix)
 }
-
-func (c *coder) settings(s *settings) {
-	c.text(&s.domain)
-	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
-	c.flags(&s.adopt, &s.pretend, &s.guarded, &s.awaitSetup, &s.drains, &s.brakes, &restored,
-		&s.replays, &s.restarts, &s.barriers, &s.anticipates)
-	if restored {
-		c.takeover(&s.takeover)
-	}
-	list(c, &s.forbidden, func(n *int) { number(c, n) })
-}

@@ -112,7 +112,7 @@ type Outcome struct {
 
 // start queues a command for a user.
 func (m *Manager) startCommand(a *app, op RunCommand) error {
-	if op.Command == TestAlarm && m.settings.brakes { // with a key of its own, it waits for no other command
+	if op.Command == TestAlarm && m.settings.since(formatBrakes) { // with a key of its own, it waits for no other command
 		test := run{id: m.corr, command: TestAlarm, origin: FromUser, by: op.By, key: TestAlarm, urgent: true}
 		a.auto.runs = append(a.auto.runs, test)
 		m.proceed(a)
@@ -189,7 +189,7 @@ func (m *Manager) begin(a *app, r *run) error {
 	if r.size += len(orders); r.size > command.MaxInstructions {
 		return fmt.Errorf("the run has more than %d instructions", command.MaxInstructions)
 	}
-	if r.orders = orders; m.settings.guarded {
+	if r.orders = orders; m.settings.since(formatGuards) {
 		r.orders = append(checks, orders...)
 	}
 	return err

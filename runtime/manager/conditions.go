@@ -106,7 +106,7 @@ func (a *app) holding(i int32, event string, now time.Time) (checks int) {
 func (m *Manager) probed(a *app, e Probed) {
 	i, there := a.paths[e.Path]
 	files := a.auto.files()
-	if there && m.settings.brakes && len(files.rules) > 0 &&
+	if there && m.settings.since(formatBrakes) && len(files.rules) > 0 &&
 		files.lastingCheck(a.nodes[i].decl.Component, e.Event) != nil {
 		n := &a.nodes[i]
 		raised := map[string]time.Time{e.Event: m.now}

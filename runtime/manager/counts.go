@@ -102,7 +102,7 @@ func (a *app) healthy(i int32, now time.Time) bool {
 func (m *Manager) keepsServing(a *app, key string, op Op) error {
 	name, _ := reaction.Split(key)
 	r, path := a.auto.files().rule(name), endedBy(op)
-	if !m.settings.brakes || r == nil || path == "" || r.Effect == reaction.Repaired || r.Scale != nil {
+	if !m.settings.since(formatBrakes) || r == nil || path == "" || r.Effect == reaction.Repaired || r.Scale != nil {
 		return nil
 	}
 	if reason := m.protects(a, r, path); reason != "" {

@@ -63,7 +63,7 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 	outside := false
 	for _, i := range a.below(top) {
 		n := &a.nodes[i]
-		exports := a.mayExport(i) || m.settings.anticipates && a.aboutToStart(i)
+		exports := a.mayExport(i) || m.settings.since(formatLookahead) && a.aboutToStart(i)
 		if exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain || i == top && n.machine {
 			o, external := a.offerOf(i)
 			offers, outside = append(offers, o), outside || external
@@ -133,7 +133,7 @@ func (m *Manager) appendImporters(
 	}
 	for i := range a.nodes {
 		n := &a.nodes[i]
-		uses := n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping && m.settings.barriers
+		uses := n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping && m.settings.since(formatBarriers)
 		if n.used && uses && slices.Contains(components, n.decl.Component) &&
 			a.reachable(n.host) && (except == "" || !model.Within(n.path, except)) {
 			list = append(list, appNode{a, int32(i)})
@@ -208,11 +208,11 @@ func (m *Manager) retire(a *app, k int32) {
 	h := &a.hosts[k]
 	m.setDrain(a, k, nil) // the waiting requests are dropped with the machine
 	m.withdrawExports(a, k)
-	if h.pace == abrupt || !m.settings.drains || h.before != lifecycle.DeployedStarted || h.model == "" {
+	if h.pace == abrupt || !m.settings.since(formatDrains) || h.before != lifecycle.DeployedStarted || h.model == "" {
 		return
 	}
 	d := &drain{path: a.nodes[h.node].path, phase: updating, until: m.now.Add(a.drainLimit(h.node))}
-	if h.pace == drained && m.settings.barriers {
+	if h.pace == drained && m.settings.since(formatBarriers) {
 		d.checks, _ = m.awaitSubtree(a, h.node, nil)
 	} else if h.pace == drained {
 		d.checks = m.askAgents(m.importers(a, h.node), waiter{a.name, k})
@@ -302,7 +302,7 @@ func (m *Manager) continueDrain(a *app, k int32) {
 	if d == nil || m.lastUnanswered(d.checks) != "" {
 		return
 	}
-	if i, ok := a.paths[d.path]; ok && d.phase <= updating && m.settings.barriers {
+	if i, ok := a.paths[d.path]; ok && d.phase <= updating && m.settings.since(formatBarriers) {
 		checks, waits := m.awaitSubtree(a, i, nil)
 		d = &drain{path: d.path, phase: updating, checks: checks, until: d.until}
 		if m.restarts(checks) { // these have their own limits

@@ -17,7 +17,7 @@ type Confirm struct{ Importers bool }
 func (Confirm) op() {}
 
 func (m *Manager) confirm(a *app, op Confirm) {
-	if m.settings.barriers {
+	if m.settings.since(formatBarriers) {
 		return
 	}
 	list := m.appendImporters(nil, a, func(string, model.Import) bool { return true }, "")

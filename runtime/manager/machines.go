@@ -30,7 +30,7 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	}
 	h.choice = c
 	h.acquired, h.creating, h.ready, h.corr = true, true, false, m.corr
-	h.needsSetup = m.settings.awaitSetup
+	h.needsSetup = m.settings.since(formatSetup)
 	h.gen = max(h.gen, a.gens) + 1
 	if f, there := m.unclaimed(a, n.host); there {
 		h.made = f.Gen // its target finds it by that

@@ -40,31 +40,6 @@ type Config struct {
 	Restarts bool
 }
 
-// settings are the parts of Config on which a replay depends. They are stored in the journal.
-type settings struct {
-	domain         string
-	adopt, pretend bool
-	forbidden      []int
-	// guarded is false only while steps of journal format 4 or older are replayed. They were decided with one queue of
-	// commands, without checks when a command begins, and without the delay for silent machines.
-	guarded bool
-	// awaitSetup is false only during the replay of steps of a version that started a machine at its first heartbeat.
-	awaitSetup bool
-	// drains is false only during the replay of steps of a version that terminated machines without a wait.
-	drains bool
-	// brakes is false only during the replay of steps of format 7 or older, whose rules had fewer limits.
-	brakes   bool
-	takeover Takeover
-	// replays is false only for steps of format 8 or older, which left a machine with an empty disk as it was.
-	replays  bool
-	restarts bool
-	// barriers is false only for steps of format 12 or older, which asked by dry runs.
-	barriers bool
-	// anticipates is false only for steps of format 13 or older. They overlooked instances that were about to start, and
-	// the turns of exporters.
-	anticipates bool
-}
-
 const (
 	timerCheck = "check"
 	timerFlush = "flush"
@@ -166,14 +141,6 @@ func (c Config) filled() Config {
 	return c
 }
 
-func (c Config) settings() settings {
-	return settings{
-		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
-		guarded: true, awaitSetup: true, drains: true, brakes: true, takeover: c.Takeover,
-		replays: true, restarts: c.Restarts, barriers: true, anticipates: true,
-	}
-}
-
 // Clone returns an independent copy of the state machine.
 func (m *Manager) Clone() *Manager {
 	c := *m
@@ -214,7 +181,7 @@ func (m *Manager) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 		m.continueWaits()
 	}
 	m.react()
-	if m.dirty && m.settings.barriers && !m.onlyImports {
+	if m.dirty && m.settings.since(formatBarriers) && !m.onlyImports {
 		m.continueJobs() // steps and rules may have changed them
 		m.askAfterRules()
 	}

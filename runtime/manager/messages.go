@@ -89,7 +89,7 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 	switch n := &a.nodes[h.node]; {
 	case h.fenced(epoch):
 		m.dismiss(a, k, epoch)
-	case n.state == lifecycle.Undeploying && h.drain != nil && m.settings.replays && b.ModelRequired && h.otherDisk(epoch):
+	case n.state == lifecycle.Undeploying && h.drain != nil && m.settings.since(formatReplays) && b.ModelRequired && h.otherDisk(epoch):
 		m.setDrain(a, k, nil) // nothing is left to stop
 		m.advance(a, k)
 	case n.state == lifecycle.Undeploying:
@@ -177,7 +177,7 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 		h.markDead(h.epoch)
 	}
 	switch {
-	case !m.settings.replays || !h.otherDisk(epoch):
+	case !m.settings.since(formatReplays) || !h.otherDisk(epoch):
 	case b.ModelRequired:
 		h.fence()
 	default: // an agent of another release, which has ignored the last messages
@@ -189,7 +189,7 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 		h.gen++
 		h.model = ""
 		a.nodes[h.node].imports, a.nodes[h.node].stateSeq = nil, 0
-		if m.settings.replays {
+		if m.settings.since(formatReplays) {
 			m.replay(a, k)
 		} else {
 			m.clear(a, a.scope(k)[1:], "its agent lost its journal")
@@ -250,7 +250,7 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	if from != b.Status || b.Why.Kind == message.WhyRestarting {
 		n.since = m.now
 	}
-	if b.Status == lifecycle.DeployedStarted && m.settings.barriers {
+	if b.Status == lifecycle.DeployedStarted && m.settings.since(formatBarriers) {
 		a.noteStarted(i, from)
 	}
 	if b.Status == lifecycle.DeployedStarted && !n.shouldRun() && !a.leaving(i) { // it was adopted or restarted

@@ -49,7 +49,7 @@ func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 		case r.origin == FromRule:
 			a.mark(created, "true")
 			m.noteAddition(a, r, created)
-		case m.settings.brakes && !a.graph.Policy(o.component).Job: // the next plan must not run a failed job again
+		case m.settings.since(formatBrakes) && !a.graph.Policy(o.component).Job: // the next plan must not run a failed job again
 			a.mark(created, byCommand)
 			a.auto.rules.Commanded = m.now
 		}
@@ -84,16 +84,16 @@ func (m *Manager) waitFor(a *app, r *run, o order) (done bool, err error) {
 	switch {
 	case !there:
 		return true, fmt.Errorf("%s does not exist any more", o.path)
-	case a.nodes[i].state == state && (!m.settings.brakes || !a.lastKnown(i)) &&
-		!(m.settings.barriers && state == lifecycle.DeployedStarted && a.isDrained(i)):
+	case a.nodes[i].state == state && (!m.settings.since(formatBrakes) || !a.lastKnown(i)) &&
+		!(m.settings.since(formatBarriers) && state == lifecycle.DeployedStarted && a.isDrained(i)):
 		return true, nil
 	case state != lifecycle.NotDeployed && a.nodes[i].gaveUpSince(r.until.Add(-o.lasts)):
 		return true, a.nodes[i].failureError()
-	case over && m.settings.brakes && a.lastKnown(i):
+	case over && m.settings.since(formatBrakes) && a.lastKnown(i):
 		return true, fmt.Errorf("the machine of %s does not answer after %s", o.path, o.lasts)
 	case over:
 		return true, fmt.Errorf("%s is still %s after %s", o.path, a.nodes[i].state.Word(), o.lasts)
-	case m.settings.brakes:
+	case m.settings.since(formatBrakes):
 		err = a.obstacle(i, state, r.begun)
 	}
 	return err != nil, err

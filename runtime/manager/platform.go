@@ -29,7 +29,7 @@ func (m *Manager) observe(a *app, e Changed) {
 			a.auto.dead = append(a.auto.dead, e.Path)
 		}
 	}
-	if e.Created && m.settings.brakes { // the time of low load begins anew
+	if e.Created && m.settings.since(formatBrakes) { // the time of low load begins anew
 		a.auto.rules.Needed = m.now
 	}
 	a.auto.rules.Recount(world{m, a})
@@ -66,7 +66,7 @@ func (m *Manager) raiseAll(a *app, i int32) {
 	path := a.nodes[i].path
 	for _, event := range m.troubles(a, i) {
 		// The rule of an earlier event may have ended this one.
-		if !m.settings.guarded || slices.Contains(m.troubles(a, i), event) {
+		if !m.settings.since(formatGuards) || slices.Contains(m.troubles(a, i), event) {
 			m.raise(a, path, event)
 		}
 	}
@@ -78,7 +78,7 @@ func (m *Manager) troubles(a *app, i int32) (events []string) {
 	switch {
 	case n.machine && n.state == lifecycle.Problem:
 		events = append(events, rule.Problem)
-		if a.hosts[n.host].withdrawn && (m.deadFor(a, i, rule.DeadAfter) || !m.settings.guarded) {
+		if a.hosts[n.host].withdrawn && (m.deadFor(a, i, rule.DeadAfter) || !m.settings.since(formatGuards)) {
 			events = append(events, rule.MachineDead)
 		}
 	case n.machine && n.state == lifecycle.NotDeployed && slices.Contains(a.auto.dead, n.path):
@@ -138,7 +138,7 @@ func (m *Manager) forProblem(a *app, rules []reaction.Rule, path string) (reacti
 
 // nextDeath returns when a machine has been dead for as long as a rule waits; zero if no such time is to come.
 func (m *Manager) nextDeath(a *app) (next time.Time) {
-	if !m.settings.guarded {
+	if !m.settings.since(formatGuards) {
 		return next
 	}
 	for _, d := range a.auto.files().delays {
@@ -211,7 +211,7 @@ func (w world) Settled(paths []string) bool {
 	return len(paths) == 0 || !w.m.confirms(w.a) || w.m.judge(w.a).Cause != barrier.Updating
 }
 
-func (w world) Brakes() bool { return w.m.settings.brakes }
+func (w world) Brakes() bool { return w.m.settings.since(formatBrakes) }
 
 func (w world) Calm() bool {
 	var roots []string
@@ -257,7 +257,7 @@ func (w world) Started(path string) (instance, machine time.Time) {
 }
 
 func (w world) Running(key string) bool {
-	if name, _ := reaction.Split(key); !w.m.settings.guarded &&
+	if name, _ := reaction.Split(key); !w.m.settings.since(formatGuards) &&
 		w.a.auto.files().rule(name).Effect == reaction.Repaired {
 		return false
 	}

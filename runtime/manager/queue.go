@@ -73,7 +73,7 @@ func (m *Manager) advanceRun(a *app, i int) (left bool) {
 func (m *Manager) mayBegin(a *app, i int) bool {
 	runs := a.auto.runs
 	r := &runs[i]
-	if i > 0 && (!r.urgent || !m.settings.guarded) {
+	if i > 0 && (!r.urgent || !m.settings.since(formatGuards)) {
 		return false
 	}
 	for j := range runs {
@@ -88,7 +88,7 @@ func (m *Manager) mayBegin(a *app, i int) bool {
 // obsolete returns why a command must not begin although it is its turn; "" if it must.
 func (m *Manager) obsolete(a *app, r *run) string {
 	switch {
-	case !m.settings.guarded:
+	case !m.settings.since(formatGuards):
 	case r.origin == FromSchedule:
 		wanted := func(j job.Job) bool { return j.ID == r.job && j.Enabled && j.Command == r.command }
 		if !slices.ContainsFunc(a.auto.scheduled(), wanted) {
@@ -135,7 +135,7 @@ func (m *Manager) lasts(a *app, of *reaction.Rule, o reaction.Occurrence) bool {
 		return false
 	case o.ByHand:
 		return of.Recent(o, m.now)
-	case m.settings.brakes && a.auto.files().condition(o.Event) != nil:
+	case m.settings.since(formatBrakes) && a.auto.files().condition(o.Event) != nil:
 		return world{m, a}.Holding(o.Event)
 	case o.Event == rule.ProbeFailed:
 		return a.probeFails(i, m.now)
@@ -182,7 +182,7 @@ func (m *Manager) renewCauses(a *app, o reaction.Occurrence) {
 			switch {
 			case !r.begun.IsZero() || cause.Instance != o.Instance:
 				continue
-			case m.settings.brakes && r.command == rule.Repair && cause.At.IsZero():
+			case m.settings.since(formatBrakes) && r.command == rule.Repair && cause.At.IsZero():
 				continue // a repair needs a new series
 			case cause.Event == o.Event:
 				cause.At, cause.ByHand = o.At, o.ByHand
@@ -245,7 +245,7 @@ func (x *automation) discard(id string) {
 
 // discardRest removes the other commands of a run that failed or was cancelled.
 func (m *Manager) discardRest(a *app, id string) {
-	if m.settings.guarded {
+	if m.settings.since(formatGuards) {
 		a.auto.discard(id)
 		return
 	}

@@ -57,7 +57,7 @@ func (m *Manager) beginRepair(a *app, r *run) (orders []order) {
 	}
 	var below []int32
 	top, there := a.paths[path]
-	if there = there && m.settings.brakes; there {
+	if there = there && m.settings.since(formatBrakes); there {
 		a.auto.repair, below = repair{path, m.now}, a.below(top)[1:]
 	}
 	switch {

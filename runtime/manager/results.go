@@ -60,7 +60,7 @@ func (e CommandEnded) result(now time.Time) Result {
 // commandEnded keeps the result of a command, and tells of a failure. A command of a user raises no alarm.
 func (m *Manager) commandEnded(e CommandEnded) {
 	a := m.apps[e.App]
-	if a == nil || !m.settings.brakes || e.Origin == FromCommand {
+	if a == nil || !m.settings.since(formatBrakes) || e.Origin == FromCommand {
 		return
 	}
 	m.touch(a)

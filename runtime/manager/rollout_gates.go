@@ -128,7 +128,7 @@ func (m *Manager) gateEvent(a *app, e reaction.Occurrence) {
 	o.failed, m.dirty = true, true
 	text := fmt.Sprintf("%s: %s raised %s", op.Stage, e.Instance, e.Event)
 	value := " with the value "
-	if m.settings.brakes {
+	if m.settings.since(formatBrakes) {
 		value = valueWords(a.auto.scripts, a.nodes[i].decl.Component, e.Event)
 	}
 	if e.Value != "" && value != "" {

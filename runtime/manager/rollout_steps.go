@@ -77,7 +77,7 @@ func (m *Manager) executeStep(a *app, o *openStep) {
 			return
 		}
 	}
-	if op, starts := step.Op.(StartAlone); starts && m.settings.barriers && a.lostItsMachine(op.Path) {
+	if op, starts := step.Op.(StartAlone); starts && m.settings.since(formatBarriers) && a.lostItsMachine(op.Path) {
 		m.unpin(a, a.turnOf(op))
 		return
 	}
@@ -307,7 +307,7 @@ func (m *Manager) progressOf(a *app, o *openStep) progress {
 			o.checks = nil
 			return now
 		}
-		if !m.settings.barriers {
+		if !m.settings.since(formatBarriers) {
 			if now := m.askByDryRuns(a, o, top); now != (progress{}) {
 				return now
 			}
@@ -496,7 +496,7 @@ func (m *Manager) progressOfInstance(a *app, i int32, serves bool) progress {
 		return m.waitsFor(a, i, "failed, and is tried again")
 	case f != nil && (!n.state.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed):
 		return progress{failure: n.path + ": " + f.String(), again: interrupted(f.Message)}
-	case !n.state.Waits() || !serves && (!m.settings.barriers || !a.aboutToStart(i)):
+	case !n.state.Waits() || !serves && (!m.settings.since(formatBarriers) || !a.aboutToStart(i)):
 		return progress{}
 	}
 	what := "waits for its parent"

@@ -91,7 +91,7 @@ func (m *Manager) progressOfWeigh(a *app, o *openStep, op Weigh) progress {
 		}
 		return list
 	}
-	if !o.confirming && !m.settings.barriers {
+	if !o.confirming && !m.settings.since(formatBarriers) {
 		o.checks = m.askAgents(importers(), waiter{})
 	}
 	o.confirming = true

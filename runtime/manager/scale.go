@@ -65,7 +65,7 @@ func (a *app) scaleOrders(z reaction.Resize) (list []order) {
 // noteAddition tells the brakes of a rule what its run has created. The innermost instance says of which kind that is.
 func (m *Manager) noteAddition(a *app, r *run, path string) {
 	name, _ := reaction.Split(r.key)
-	if of := a.auto.files().rule(name); of != nil && m.settings.brakes {
+	if of := a.auto.files().rule(name); of != nil && m.settings.since(formatBrakes) {
 		all := a.below(a.paths[path])
 		count := a.count(a.nodes[all[len(all)-1]].decl.Component, a.roots...)
 		a.auto.rules.Added(of, path, count, a.auto.rules.Records[r.key].Last)

@@ -27,7 +27,7 @@ func (m *Manager) Barrier(name string) barrier.Result {
 // confirms reports whether the manager asks the agents of an application after each change. A simulation sees their
 // imports itself, so it only pays for that when a rollout or a rule needs the result.
 func (m *Manager) confirms(a *app) bool {
-	return m.settings.barriers && (!m.settings.pretend || a.confirms)
+	return m.settings.since(formatBarriers) && (!m.settings.pretend || a.confirms)
 }
 
 // judge returns the result of the barrier for the instances of an application.
@@ -107,7 +107,7 @@ func (m *Manager) askAll(a *app) barrier.Result {
 
 // continueWaits continues all that waits for agents, after a step that changed something.
 func (m *Manager) continueWaits() {
-	if !m.settings.barriers {
+	if !m.settings.since(formatBarriers) {
 		m.rollAll()
 		return
 	}
@@ -147,7 +147,7 @@ func (m *Manager) appsWith(has func(*app) bool) (apps []*app) {
 // ends when nothing more will happen. The result of the barrier then says what is wrong.
 func (m *Manager) progressOfEnd(a *app) progress {
 	r := &a.rollout
-	if !m.settings.barriers {
+	if !m.settings.since(formatBarriers) {
 		if r.orBack {
 			return m.progressOfAll(a)
 		}
@@ -177,7 +177,7 @@ func (m *Manager) progressOfEnd(a *app) progress {
 func (m *Manager) awaitOthers(a *app, op Op) progress {
 	r, path := &a.rollout, a.leavesService(op)
 	top, there := a.paths[path]
-	if !there || !m.settings.barriers || len(r.open) > 0 || a.nodes[top].state != lifecycle.DeployedStarted {
+	if !there || !m.settings.since(formatBarriers) || len(r.open) > 0 || a.nodes[top].state != lifecycle.DeployedStarted {
 		return progress{}
 	}
 	if a.weightsOnTheirWay() { // to a machine that has come back
@@ -218,7 +218,7 @@ func (m *Manager) awaitOthers(a *app, op Op) progress {
 // restartingExporter returns an instance whose turn will change the imports of some others; "" for none.
 func (m *Manager) restartingExporter(a *app, list []int32) string {
 	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
-	for i := 0; m.settings.anticipates && a.turns && i < len(a.nodes); i++ {
+	for i := 0; m.settings.since(formatLookahead) && a.turns && i < len(a.nodes); i++ {
 		if n := &a.nodes[i]; n.turn != nil && a.reachable(n.host) && slices.ContainsFunc(m.importers(a, int32(i)), listed) {
 			return n.path
 		}

@@ -61,6 +61,6 @@ func (m *Manager) restoreSetup(a *app, k int32) {
 	running := n.state == lifecycle.Deploying && !h.ready
 	failed := n.state == lifecycle.Problem && n.failure != nil && n.failure.Operation == setupOperation
 	if h.model == "" && (h.needsSetup || running || failed) {
-		h.needsSetup, h.epoch = m.settings.awaitSetup, "" // its agent may have ended since
+		h.needsSetup, h.epoch = m.settings.since(formatSetup), "" // its agent may have ended since
 	}
 }

@@ -229,7 +229,7 @@ func (m *Manager) noteOperation(a *app, d Do) {
 
 // awaitJobs holds a step that would interrupt a job.
 func (m *Manager) awaitJobs(a *app, op Op) progress {
-	if top, there := a.paths[a.leavesService(op)]; there && m.settings.barriers {
+	if top, there := a.paths[a.leavesService(op)]; there && m.settings.since(formatBarriers) {
 		for _, i := range a.below(top) {
 			if n := &a.nodes[i]; n.state == lifecycle.Starting && a.isJob(i) && a.reachable(n.host) {
 				return m.waitsFor(a, i, "starts")

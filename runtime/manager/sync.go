@@ -28,7 +28,7 @@ func (m *Manager) reachable(agent barrier.Agent) bool {
 // awaitImporters continues the wait until the importers of some instances have applied their exports. It returns an
 // instance that is waited for; "" at the end. The result of the last call is passed as open. At the end it has all importers.
 func (m *Manager) awaitImporters(a *app, exporters []int32, importers func() []appNode, open []check) ([]check, string) {
-	if waits := m.lastUnanswered(open); waits != "" || !m.settings.barriers {
+	if waits := m.lastUnanswered(open); waits != "" || !m.settings.since(formatBarriers) {
 		return open, waits
 	}
 	list, checks, waits := importers(), []check(nil), ""

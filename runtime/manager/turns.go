@@ -206,7 +206,7 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 		case d != nil && m.restarts(d.checks): // it may wait for this very restart
 		case a.isDrained(i), a.aboutToStart(i), (n.state.Transitive() || n.restarting) && n.failure == nil:
 			c.returning++
-		case m.settings.anticipates && n.state == lifecycle.DeployedStopped && n.failure == nil && a.mayExport(i):
+		case m.settings.since(formatLookahead) && n.state == lifecycle.DeployedStopped && n.failure == nil && a.mayExport(i):
 			c.returning++ // it is between its deployment and its start
 		}
 	}

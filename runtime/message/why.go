@@ -1,5 +1,7 @@
 package message
 
+import "github.com/roboconf/workbench/internal/i18n"
+
 // Why is the reason for a change of an instance, as data. Users see it on a timeline.
 type Why struct {
 	Kind   WhyKind
@@ -122,3 +124,6 @@ func succeeded(recipe string) string {
 	}
 	return recipe + " succeeded"
 }
+
+// Words returns the reason as text; "" when there is none.
+func (w Why) Words() i18n.Text { return i18n.Raw(w.String()) }

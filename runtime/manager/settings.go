@@ -1,0 +1,60 @@
+package manager
+
+import "slices"
+
+// settings are the parts of Config on which a replay depends. They are stored in the journal.
+type settings struct {
+	domain         string
+	adopt, pretend bool
+	forbidden      []int
+	takeover       Takeover
+	restarts       bool
+	format         stepFormat // older than latestSteps only during a replay
+}
+
+// stepFormat identifies how a version decided its steps. Stored steps are replayed as they were decided, because their
+// effects took place. It counts apart from journalFormat, because decisions and encodings change at different times.
+type stepFormat int
+
+// What each format added.
+const (
+	formatGuards    stepFormat = iota + 1 // several queues, checks when a command begins, a delay for silent machines
+	formatSetup                           // a machine starts after its setup, not at its first heartbeat
+	formatDrains                          // a machine is drained before it is terminated
+	formatBrakes                          // more limits on rules
+	formatReplays                         // a machine with an empty disk gets its instances again
+	formatBarriers                        // importers confirm at a barrier, not by dry runs
+	formatLookahead                       // instances that are about to start count, and so do the turns of exporters
+
+	latestSteps = formatLookahead
+)
+
+// since reports whether the present step is decided by the given format or a later one.
+func (s *settings) since(format stepFormat) bool { return s.format >= format }
+
+func (c Config) settings() settings {
+	return settings{
+		domain: c.Domain, adopt: c.Adopt, pretend: c.Pretend, forbidden: slices.Clone(c.ForbiddenPorts),
+		takeover: c.Takeover, restarts: c.Restarts, format: latestSteps,
+	}
+}
+
+func (c *coder) settings(s *settings) {
+	c.text(&s.domain)
+	var has [latestSteps + 1]bool // the store has one flag for each format
+	for format := range latestSteps + 1 {
+		has[format] = s.since(format)
+	}
+	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
+	c.flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
+		&restored, &has[formatReplays], &s.restarts, &has[formatBarriers], &has[formatLookahead])
+	for format := range latestSteps + 1 {
+		if c.reading && has[format] {
+			s.format = format
+		}
+	}
+	if restored {
+		c.takeover(&s.takeover)
+	}
+	list(c, &s.forbidden, func(n *int) { number(c, n) })
+}
