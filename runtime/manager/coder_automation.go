@@ -4,171 +4,172 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 	"github.com/roboconf/workbench/runtime/manager/schedule"
 )
 
 func (c *coder) scripts(l *[]model.Script) {
-	list(c, l, func(s *model.Script) {
-		c.text(&s.Name)
-		c.text(&s.Text)
+	codec.List(c.Coder, l, func(s *model.Script) {
+		c.Text(&s.Name)
+		c.Text(&s.Text)
 	})
 }
 
 // automation codes the scripts, rules and commands of an application.
 func (c *coder) automation(x *automation) {
 	c.scripts(&x.scripts)
-	c.flags(&x.rules.Frozen, &x.rules.Outage)
-	table(c, &x.rules.Accepted, func(on *bool) { c.flags(on) })
-	c.time(&x.rules.Needed)
-	table(c, &x.rules.Records, c.record)
-	list(c, &x.runs, c.run)
-	c.texts(&x.dead)
-	c.time(&x.looked)
-	table(c, &x.jobs.Records, func(r *schedule.Record) {
-		c.text(&r.Times)
-		c.time(&r.Until)
+	c.Flags(&x.rules.Frozen, &x.rules.Outage)
+	codec.Table(c.Coder, &x.rules.Accepted, func(on *bool) { c.Flags(on) })
+	c.Time(&x.rules.Needed)
+	codec.Table(c.Coder, &x.rules.Records, c.record)
+	codec.List(c.Coder, &x.runs, c.run)
+	c.Texts(&x.dead)
+	c.Time(&x.looked)
+	codec.Table(c.Coder, &x.jobs.Records, func(r *schedule.Record) {
+		c.Text(&r.Times)
+		c.Time(&r.Until)
 	})
-	table(c, &x.ran, c.time)
+	codec.Table(c.Coder, &x.ran, c.Time)
 	c.alarms(x)
-	if c.format >= 4 {
-		c.flags(&x.rules.Push.Running)
-		c.time(&x.rules.Push.Until)
+	if c.Format >= 4 {
+		c.Flags(&x.rules.Push.Running)
+		c.Time(&x.rules.Push.Until)
 	}
-	if c.format >= 8 {
-		table(c, &x.rules.Growth, c.growth)
-		table(c, &x.rules.Scaling, c.scaling)
-		c.time(&x.rules.Commanded)
-		c.texts(&x.rules.Sick)
-		c.texts(&x.suspended)
-		table(c, &x.holding, c.time)
-		c.text(&x.repair.path)
-		c.time(&x.repair.begun)
+	if c.Format >= 8 {
+		codec.Table(c.Coder, &x.rules.Growth, c.growth)
+		codec.Table(c.Coder, &x.rules.Scaling, c.scaling)
+		c.Time(&x.rules.Commanded)
+		c.Texts(&x.rules.Sick)
+		c.Texts(&x.suspended)
+		codec.Table(c.Coder, &x.holding, c.Time)
+		c.Text(&x.repair.path)
+		c.Time(&x.repair.begun)
 	}
 }
 
 func (c *coder) record(r *reaction.Record) {
 	for _, t := range []*time.Time{&r.Last, &r.Latest, &r.Since} {
-		c.time(t)
+		c.Time(t)
 	}
-	c.word(&r.Event)
-	number(c, &r.InRow)
-	list(c, &r.Unused, c.occurrence)
-	list(c, &r.Recent, c.time)
-	c.texts(&r.Touched)
-	number(c, &r.Repairs)
-	c.text(&r.Asks)
-	if c.format >= 4 {
-		list(c, &r.Replaced, c.time)
+	c.Word(&r.Event)
+	codec.Number(c.Coder, &r.InRow)
+	codec.List(c.Coder, &r.Unused, c.occurrence)
+	codec.List(c.Coder, &r.Recent, c.Time)
+	c.Texts(&r.Touched)
+	codec.Number(c.Coder, &r.Repairs)
+	c.Text(&r.Asks)
+	if c.Format >= 4 {
+		codec.List(c.Coder, &r.Replaced, c.Time)
 	}
-	if c.format >= 8 {
+	if c.Format >= 8 {
 		c.occurrence(&r.Trigger)
 	}
 }
 
 func (c *coder) growth(g *reaction.Growth) {
 	for _, additions := range []*[]reaction.Addition{&g.Pending, &g.Young} {
-		list(c, additions, func(a *reaction.Addition) {
-			c.text(&a.Path)
-			c.time(&a.At)
+		codec.List(c.Coder, additions, func(a *reaction.Addition) {
+			c.Text(&a.Path)
+			c.Time(&a.At)
 		})
 	}
-	c.time(&g.Started)
-	c.time(&g.Failed)
-	c.time(&g.Latest)
-	c.text(&g.Stopped)
+	c.Time(&g.Started)
+	c.Time(&g.Failed)
+	c.Time(&g.Latest)
+	c.Text(&g.Stopped)
 	for _, n := range []*int{&g.Failures, &g.Runs, &g.Count, &g.Grown} {
-		number(c, n)
+		codec.Number(c.Coder, n)
 	}
 	for _, f := range []*float64{&g.First, &g.Before, &g.Change} {
-		c.float(f)
+		c.Float(f)
 	}
 }
 
 func (c *coder) scaling(s *reaction.Scaling) {
-	c.time(&s.Next)
-	list(c, &s.Needs, func(n *reaction.Need) {
-		c.time(&n.At)
-		c.float(&n.Instances)
+	c.Time(&s.Next)
+	codec.List(c.Coder, &s.Needs, func(n *reaction.Need) {
+		c.Time(&n.At)
+		c.Float(&n.Instances)
 	})
-	c.time(&s.High)
-	number(c, &s.Observed)
-	c.text(&s.Alarm)
+	c.Time(&s.High)
+	codec.Number(c.Coder, &s.Observed)
+	c.Text(&s.Alarm)
 }
 
 func (c *coder) sample(s *sample) {
 	for _, text := range []*string{&s.Path, &s.Event, &s.Quantity, &s.Value, &s.Failure} {
-		c.text(text)
+		c.Text(text)
 	}
-	number(c, &s.Check)
-	number(c, &s.Every)
-	c.flags(&s.Holds)
+	codec.Number(c.Coder, &s.Check)
+	codec.Number(c.Coder, &s.Every)
+	c.Flags(&s.Holds)
 	for _, t := range []*time.Time{&s.at, &s.said, &s.failing} {
-		c.time(t)
+		c.Time(t)
 	}
 }
 
 func (c *coder) occurrence(o *reaction.Occurrence) {
 	for _, s := range []*string{&o.Event, &o.Instance, &o.Machine, &o.Info, &o.Value} {
-		c.text(s)
+		c.Text(s)
 	}
-	c.time(&o.At)
-	if c.format >= 5 {
-		c.flags(&o.ByHand, &o.Dead)
+	c.Time(&o.At)
+	if c.Format >= 5 {
+		c.Flags(&o.ByHand, &o.Dead)
 	}
 }
 
 func (c *coder) run(r *run) {
 	for _, s := range []*string{&r.id, &r.command, &r.by, &r.key, &r.asked, &r.job} {
-		c.text(s)
+		c.Text(s)
 	}
-	small(c, &r.origin, len(originNames))
-	table(c, &r.given, c.text)
-	c.flags(&r.replace, &r.below, &r.urgent, &r.follows, &r.committed)
-	if c.format >= 5 {
-		c.time(&r.fired)
-		list(c, &r.causes, c.occurrence)
-		number(c, &r.size)
+	codec.Small(c.Coder, &r.origin, len(originNames))
+	codec.Table(c.Coder, &r.given, c.Text)
+	c.Flags(&r.replace, &r.below, &r.urgent, &r.follows, &r.committed)
+	if c.Format >= 5 {
+		c.Time(&r.fired)
+		codec.List(c.Coder, &r.causes, c.occurrence)
+		codec.Number(c.Coder, &r.size)
 	} else if r.key != "" { // the event of a probe counts when it is reported again
 		r.causes = []reaction.Occurrence{{Event: r.given["EVENT_NAME"], Instance: r.given["EVENT_INSTANCE"]}}
 	}
-	c.time(&r.begun)
-	list(c, &r.orders, c.order)
-	number(c, &r.next)
-	optional(c, &r.carried, c.text)
-	c.time(&r.until)
-	c.texts(&r.touched)
-	number(c, &r.depth)
-	list(c, &r.lines, func(o *Outcome) {
-		number(c, &o.Line)
-		c.text(&o.Text)
-		c.flags(&o.Skipped)
-		c.text(&o.Error)
+	c.Time(&r.begun)
+	codec.List(c.Coder, &r.orders, c.order)
+	codec.Number(c.Coder, &r.next)
+	codec.Optional(c.Coder, &r.carried, c.Text)
+	c.Time(&r.until)
+	c.Texts(&r.touched)
+	codec.Number(c.Coder, &r.depth)
+	codec.List(c.Coder, &r.lines, func(o *Outcome) {
+		codec.Number(c.Coder, &o.Line)
+		c.Text(&o.Text)
+		c.Flags(&o.Skipped)
+		c.Text(&o.Error)
 	})
 	if r.depth > maxDepth {
 		return // damaged data could be nested without end
 	}
-	list(c, &r.inner, c.run)
+	codec.List(c.Coder, &r.inner, c.run)
 }
 
 func (c *coder) order(o *order) {
-	c.word((*string)(&o.kind))
-	number(c, &o.line)
-	c.flags(&o.skipped)
+	c.Word((*string)(&o.kind))
+	codec.Number(c.Coder, &o.line)
+	c.Flags(&o.skipped)
 	for _, s := range []*string{
 		&o.text, &o.verb, &o.path, &o.under, &o.target, &o.status, &o.component, &o.name, &o.file, &o.content, &o.command,
 	} {
-		c.text(s)
+		c.Text(s)
 	}
-	c.texts(&o.to)
-	table(c, &o.given, c.text)
-	number(c, &o.lasts)
-	c.texts(&o.exists)
+	c.Texts(&o.to)
+	codec.Table(c.Coder, &o.given, c.Text)
+	codec.Number(c.Coder, &o.lasts)
+	c.Texts(&o.exists)
 }
 
 func (c *coder) limits(l *SetLimits) {
-	c.flags(&l.Limited, &l.Lenient)
-	number(c, &l.Machines)
+	c.Flags(&l.Limited, &l.Lenient)
+	codec.Number(c.Coder, &l.Machines)
 }
 
 // operationOnRules codes the operations on commands and rules.
@@ -178,22 +179,22 @@ func (c *coder) operationOnRules(p *Op) {
 		c.scripts(&op.Scripts)
 		*p = op
 	case RunCommand:
-		c.text(&op.Command)
-		c.text(&op.By)
-		table(c, &op.Given, c.text)
+		c.Text(&op.Command)
+		c.Text(&op.By)
+		codec.Table(c.Coder, &op.Given, c.Text)
 		*p = op
 	case SetRule:
-		c.text(&op.Name)
-		small(c, &op.Do, len(controlNames))
+		c.Text(&op.Name)
+		codec.Small(c.Coder, &op.Do, len(controlNames))
 		*p = op
 	case SetJob:
-		c.text(&op.Name)
-		c.flags(&op.Suspend)
+		c.Text(&op.Name)
+		c.Flags(&op.Suspend)
 		*p = op
 	case Raise:
-		c.text(&op.Event)
-		c.text(&op.Path)
-		c.text(&op.Value)
+		c.Text(&op.Event)
+		c.Text(&op.Path)
+		c.Text(&op.Value)
 		*p = op
 	case SetLimits:
 		c.limits(&op)

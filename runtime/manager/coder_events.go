@@ -6,6 +6,7 @@ import (
 	"reflect"
 
 	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -39,31 +40,31 @@ func EncodeEvent(ev fsm.Event) ([]byte, error) { return EncodeEventAs(ev, eventF
 
 // EncodeEventAs is EncodeEvent for the program of an earlier format. What that format lacks is left out.
 func EncodeEventAs(ev fsm.Event, format uint64) ([]byte, error) {
-	c := &coder{format: int(format)}
-	c.uint(&format)
+	c := encoder(int(format))
+	c.Uint(&format)
 	c.event(&ev)
-	if c.err != nil {
-		return nil, fmt.Errorf("keep an event of type %T: %w", ev, c.err)
+	if c.Err != nil {
+		return nil, fmt.Errorf("keep an event of type %T: %w", ev, c.Err)
 	}
-	return c.b, nil
+	return c.Data, nil
 }
 
 // DecodeEvent decodes the result of EncodeEvent. It refuses events of a later version (MG-52).
 func DecodeEvent(data []byte) (fsm.Event, error) {
-	c := &coder{b: data, reading: true}
+	c := decoder(data, 0)
 	var format uint64
-	c.uint(&format)
-	if c.err == nil && (format == 0 || format > eventFormat) {
+	c.Uint(&format)
+	if c.Err == nil && (format == 0 || format > eventFormat) {
 		return nil, fmt.Errorf("read an event: format %d is unknown, %d is the latest that this version knows", format, eventFormat)
 	}
-	c.format = int(format)
+	c.Format = int(format)
 	var ev fsm.Event
 	c.event(&ev)
-	if c.err == nil && len(c.b) > 0 {
-		c.fail(errors.New("unexpected data after the end"))
+	if c.Err == nil && len(c.Data) > 0 {
+		c.Fail(errors.New("unexpected data after the end"))
 	}
-	if c.err != nil {
-		return nil, fmt.Errorf("read an event: %w", c.err)
+	if c.Err != nil {
+		return nil, fmt.Errorf("read an event: %w", c.Err)
 	}
 	return ev, nil
 }
@@ -119,11 +120,11 @@ func kindOf(ev fsm.Event) uint64 {
 
 func (c *coder) event(p *fsm.Event) {
 	kind := uint64(0)
-	if !c.reading {
+	if !c.Reading {
 		kind = kindOf(*p)
 	}
-	c.uint(&kind)
-	if c.reading {
+	c.Uint(&kind)
+	if c.Reading {
 		*p = emptyEvent(kind)
 	}
 	switch ev := (*p).(type) {
@@ -131,19 +132,19 @@ func (c *coder) event(p *fsm.Event) {
 		c.envelope(&ev.Msg)
 		*p = ev
 	case fsm.Woken:
-		c.text(&ev.Timer)
+		c.Text(&ev.Timer)
 		*p = ev
 	case fsm.Connected:
 	case fsm.Lost:
-		c.text(&ev.Reason)
+		c.Text(&ev.Reason)
 		*p = ev
 	case fsm.Returned:
 		c.to(&ev.To)
 		c.envelope(&ev.Msg)
 		*p = ev
 	case Do:
-		c.text(&ev.ID)
-		c.text(&ev.App)
+		c.Text(&ev.ID)
+		c.Text(&ev.App)
 		c.operation(&ev.Op)
 		*p = ev
 	default:
@@ -156,69 +157,69 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 	switch ev := (*p).(type) {
 	case MachineCreated:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		c.text(&ev.MachineID)
-		c.text(&ev.Error)
+		c.Text(&ev.MachineID)
+		c.Text(&ev.Error)
 		*p = ev
 	case MachineConfigured:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		c.text(&ev.Error)
+		c.Text(&ev.Error)
 		*p = ev
 	case MachineDelayed:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		c.text(&ev.Error)
+		c.Text(&ev.Error)
 		*p = ev
 	case MachineTerminated:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		c.text(&ev.Error)
+		c.Text(&ev.Error)
 		*p = ev
 	case MachineSeen:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		small(c, &ev.Running, int(NotRunning)+1)
+		codec.Small(c.Coder, &ev.Running, int(NotRunning)+1)
 		*p = ev
 	case Chunk:
-		c.text(&ev.App)
-		c.text(&ev.Path)
+		c.Text(&ev.App)
+		c.Text(&ev.Path)
 		c.chunk(&ev.Data)
 		*p = ev
 	case HeartbeatTimeout:
-		list(c, &ev.Machines, func(s *MissedHeartbeats) { c.about(&s.App, &s.Path, &s.Missed) })
+		codec.List(c.Coder, &ev.Machines, func(s *MissedHeartbeats) { c.about(&s.App, &s.Path, &s.Missed) })
 		*p = ev
 	case Restored:
 		c.settings(&ev.settings)
 		*p = ev
 	case OutsideDone:
-		c.text(&ev.App)
-		c.text(&ev.ID)
-		c.text(&ev.Error)
-		if c.format >= 8 {
-			c.flags(&ev.Partial)
+		c.Text(&ev.App)
+		c.Text(&ev.ID)
+		c.Text(&ev.Error)
+		if c.Format >= 8 {
+			c.Flags(&ev.Partial)
 		}
 		*p = ev
 	default:
-		c.fail(fmt.Errorf("unknown kind of event: %d", kind))
+		c.Fail(fmt.Errorf("unknown kind of event: %d", kind))
 	}
 }
 
 func (c *coder) about(app, path *string, n *int) {
-	c.text(app)
-	c.text(path)
-	number(c, n)
+	c.Text(app)
+	c.Text(path)
+	codec.Number(c.Coder, n)
 }
 
 func (c *coder) chunk(p **message.BlobChunk) {
-	optional(c, p, func(b *message.BlobChunk) {
-		c.text(&b.SHA256)
-		number(c, &b.Offset)
-		number(c, &b.Total)
-		c.bytes(&b.Data)
-		c.flags(&b.Missing)
+	codec.Optional(c.Coder, p, func(b *message.BlobChunk) {
+		c.Text(&b.SHA256)
+		codec.Number(c.Coder, &b.Offset)
+		codec.Number(c.Coder, &b.Total)
+		c.Bytes(&b.Data)
+		c.Flags(&b.Missing)
 	})
 }
 
 func (c *coder) to(t *message.Target) {
-	small(c, &t.Kind, int(message.ToExporters)+1)
-	c.flags(&t.External)
-	c.text(&t.App)
-	c.text(&t.Path)
-	c.text(&t.Prefix)
+	codec.Small(c.Coder, &t.Kind, int(message.ToExporters)+1)
+	c.Flags(&t.External)
+	c.Text(&t.App)
+	c.Text(&t.Path)
+	c.Text(&t.Prefix)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -19,49 +20,49 @@ var ErrNewer = errors.New("a later version wrote it")
 
 // EncodeJournal encodes a journal.
 func EncodeJournal(j *Journal) ([]byte, error) {
-	c := &coder{format: journalFormat}
+	c := encoder(journalFormat)
 	format := uint64(journalFormat)
-	c.uint(&format)
+	c.Uint(&format)
 	kept := j.kept.clone()
 	c.memory(&kept)
 	var sections []section
 	for _, name := range slices.Sorted(maps.Keys(kept.apps)) {
-		in := &coder{format: journalFormat}
+		in := encoder(journalFormat)
 		in.app(kept.apps[name])
-		if in.err != nil {
-			return nil, fmt.Errorf("keep %s: %w", name, in.err)
+		if in.Err != nil {
+			return nil, fmt.Errorf("keep %s: %w", name, in.Err)
 		}
-		sections = append(sections, section{name, journalFormat, sum(in.b), in.b})
+		sections = append(sections, section{name, journalFormat, sum(in.Data), in.Data})
 	}
 	for _, d := range kept.damaged {
 		sections = append(sections, section{d.app, d.format, d.sum, d.data})
 	}
 	c.sections(&sections)
-	if c.err != nil {
-		return nil, fmt.Errorf("keep the journal: %w", c.err)
+	if c.Err != nil {
+		return nil, fmt.Errorf("keep the journal: %w", c.Err)
 	}
-	return c.b, nil
+	return c.Data, nil
 }
 
 // DecodeJournal decodes the result of EncodeJournal. It refuses a journal of a later version (MG-52). An application
 // that cannot be decoded is kept unchanged and reported as damaged (MG-53); the others are loaded.
 func DecodeJournal(data []byte) (*Journal, error) {
-	c := &coder{b: data, reading: true}
+	c := decoder(data, 0)
 	var format uint64
-	c.uint(&format)
-	if c.err == nil && (format == 0 || format > journalFormat) {
+	c.Uint(&format)
+	if c.Err == nil && (format == 0 || format > journalFormat) {
 		return nil, fmt.Errorf("read the journal: %w: format %d is unknown, %d is the latest that this version knows; use the version that wrote it", ErrNewer, format, journalFormat)
 	}
-	c.format = int(format)
+	c.Format = int(format)
 	j := &Journal{kept: memory{apps: map[string]*app{}}}
 	c.memory(&j.kept)
 	var sections []section
 	c.sections(&sections)
-	if c.err == nil && len(c.b) > 0 {
-		c.fail(errors.New("unexpected data after the end"))
+	if c.Err == nil && len(c.Data) > 0 {
+		c.Fail(errors.New("unexpected data after the end"))
 	}
-	if c.err != nil {
-		return nil, fmt.Errorf("read the journal: %w", c.err)
+	if c.Err != nil {
+		return nil, fmt.Errorf("read the journal: %w", c.Err)
 	}
 	for _, s := range sections {
 		if j.kept.apps[s.app] != nil || j.kept.damageOf(s.app) >= 0 {
@@ -89,15 +90,15 @@ type section struct {
 func sum(data []byte) uint32 { return crc32.ChecksumIEEE(data) }
 
 func (c *coder) sections(l *[]section) {
-	list(c, l, func(s *section) {
-		c.text(&s.app)
-		if s.format = max(s.format, 1); c.format >= 2 {
-			number(c, &s.format)
+	codec.List(c.Coder, l, func(s *section) {
+		c.Text(&s.app)
+		if s.format = max(s.format, 1); c.Format >= 2 {
+			codec.Number(c.Coder, &s.format)
 		}
 		n := uint64(s.sum)
-		c.uint(&n)
+		c.Uint(&n)
 		s.sum = uint32(n)
-		c.bytes(&s.data)
+		c.Bytes(&s.data)
 	})
 }
 
@@ -105,13 +106,13 @@ func (s section) read(queued uint64) (*app, error) {
 	if sum(s.data) != s.sum {
 		return nil, errors.New("the checksum of its data is wrong")
 	}
-	c := &coder{b: s.data, reading: true, format: s.format}
+	c := decoder(s.data, s.format)
 	a := &app{}
 	c.app(a)
 	switch {
-	case c.err != nil:
-		return nil, c.err
-	case len(c.b) > 0:
+	case c.Err != nil:
+		return nil, c.Err
+	case len(c.Data) > 0:
 		return nil, errors.New("unexpected data after its end")
 	case a.name != s.app:
 		return nil, fmt.Errorf("its data belong to %q", a.name)
@@ -122,34 +123,34 @@ func (s section) read(queued uint64) (*app, error) {
 // memory codes everything but the applications.
 func (c *coder) memory(m *memory) {
 	c.settings(&m.settings)
-	c.flags(&m.online)
-	c.time(&m.since)
-	c.set(&m.seen)
-	c.set(&m.past)
-	c.text(&m.asking.origin)
-	c.uint(&m.asking.given)
-	if c.reading {
+	c.Flags(&m.online)
+	c.Time(&m.since)
+	c.Set(&m.seen)
+	c.Set(&m.past)
+	c.Text(&m.asking.origin)
+	c.Uint(&m.asking.given)
+	if c.Reading {
 		m.asking = newAskIDs(m.asking.origin, m.asking.given)
 	}
-	c.uint(&m.queued)
+	c.Uint(&m.queued)
 	c.targets(m)
-	list(c, &m.strays, func(s *stray) {
+	codec.List(c.Coder, &m.strays, func(s *stray) {
 		c.machine(&s.Machine)
-		c.flags(&s.made)
+		c.Flags(&s.made)
 	})
-	table(c, &m.gens, func(n *int) { number(c, n) })
-	list(c, &m.withdrawals, func(f *withdrawal) {
-		c.word(&f.app)
-		c.word(&f.prefix)
-		c.text(&f.path)
-		number(c, &f.gen)
-		c.flags(&f.external)
-		c.time(&f.at)
+	codec.Table(c.Coder, &m.gens, func(n *int) { codec.Number(c.Coder, n) })
+	codec.List(c.Coder, &m.withdrawals, func(f *withdrawal) {
+		c.Word(&f.app)
+		c.Word(&f.prefix)
+		c.Text(&f.path)
+		codec.Number(c.Coder, &f.gen)
+		c.Flags(&f.external)
+		c.Time(&f.at)
 	})
-	if c.format >= 3 {
+	if c.Format >= 3 {
 		c.limits(&m.limits)
 	}
-	if c.format >= 13 {
+	if c.Format >= 13 {
 		c.barrier(&m.barrier)
 	}
 }
@@ -157,193 +158,195 @@ func (c *coder) memory(m *memory) {
 // targets codes templates, targets, hints and associations, sorted.
 func (c *coder) targets(m *memory) {
 	ids := slices.SortedFunc(maps.Keys(m.templates), func(x, y TemplateID) int { return owner{template: x}.compare(owner{template: y}) })
-	if c.reading {
+	if c.Reading {
 		m.templates, m.associations = map[TemplateID]*template{}, map[place]string{}
 	}
-	list(c, &ids, func(id *TemplateID) {
+	codec.List(c.Coder, &ids, func(id *TemplateID) {
 		c.template(id)
 		t := &template{}
-		if !c.reading {
+		if !c.Reading {
 			*t = *m.templates[*id]
 		}
-		c.text(&t.prefix)
+		c.Text(&t.prefix)
 		m.templates[*id] = t
 	})
-	table(c, &m.targets, func(p **Target) {
-		if c.reading {
+	codec.Table(c.Coder, &m.targets, func(p **Target) {
+		if c.Reading {
 			*p = &Target{}
 		}
 		c.target(*p)
 	})
 	places := slices.SortedFunc(maps.Keys(m.associations), place.compare)
-	list(c, &places, func(p *place) {
+	codec.List(c.Coder, &places, func(p *place) {
 		c.owner(&p.owner)
-		c.text(&p.element)
+		c.Text(&p.element)
 		id := m.associations[*p]
-		c.text(&id)
-		if c.reading && c.err == nil && m.targets[id] == nil {
-			c.fail(fmt.Errorf("the target %q of %s is missing", id, p))
+		c.Text(&id)
+		if c.Reading && c.Err == nil && m.targets[id] == nil {
+			c.Fail(fmt.Errorf("the target %q of %s is missing", id, p))
 		}
 		m.associations[*p] = id
 	})
-	table(c, &m.hints, func(l *[]owner) { list(c, l, c.owner) })
+	codec.Table(c.Coder, &m.hints, func(l *[]owner) { codec.List(c.Coder, l, c.owner) })
 }
 
 func (c *coder) owner(o *owner) {
-	c.text(&o.app)
+	c.Text(&o.app)
 	c.template(&o.template)
 }
 
 func (c *coder) machine(x *Machine) {
-	c.text(&x.App)
-	c.text(&x.Path)
-	c.word(&x.Component)
-	number(c, &x.Gen)
-	c.word(&x.Target)
-	c.word(&x.Handler)
-	table(c, &x.Properties, c.text)
-	c.text(&x.MachineID)
+	c.Text(&x.App)
+	c.Text(&x.Path)
+	c.Word(&x.Component)
+	codec.Number(c.Coder, &x.Gen)
+	c.Word(&x.Target)
+	c.Word(&x.Handler)
+	codec.Table(c.Coder, &x.Properties, c.Text)
+	c.Text(&x.MachineID)
 }
 
 // app codes an application. Slots keep their numbers, because a replay refers to them.
 func (c *coder) app(a *app) {
-	c.text(&a.name)
+	c.Text(&a.name)
 	c.template(&a.template)
 	c.descriptor(&a.descriptor)
 	c.graph(&a.graph)
-	table(c, &a.recipes, func(l *[]message.File) { c.files(l) })
-	list(c, &a.nodes, c.node)
+	codec.Table(c.Coder, &a.recipes, func(l *[]message.File) { c.files(l) })
+	codec.List(c.Coder, &a.nodes, c.node)
 	numbers(c, &a.free)
 	numbers(c, &a.roots)
-	list(c, &a.hosts, c.host)
-	table(c, &a.bindings, c.texts)
-	c.uint(&a.version)
-	table(c, &a.asked, func(r *asked) {
-		c.uint(&r.order)
-		number(c, &r.host)
-		c.text(&r.corr)
+	codec.List(c.Coder, &a.hosts, c.host)
+	codec.Table(c.Coder, &a.bindings, c.Texts)
+	c.Uint(&a.version)
+	codec.Table(c.Coder, &a.asked, func(r *asked) {
+		c.Uint(&r.order)
+		codec.Number(c.Coder, &r.host)
+		c.Text(&r.corr)
 		c.message(&r.body)
-		if c.format >= 6 {
-			c.flags(&r.own)
-			c.word(&r.waiter.app)
-			number(c, &r.waiter.host)
+		if c.Format >= 6 {
+			c.Flags(&r.own)
+			c.Word(&r.waiter.app)
+			codec.Number(c.Coder, &r.waiter.host)
 		}
 	})
-	number(c, &a.gens)
-	if c.format >= 2 {
-		list(c, &a.descents, func(d *descent) {
-			c.text(&d.corr)
+	codec.Number(c.Coder, &a.gens)
+	if c.Format >= 2 {
+		codec.List(c.Coder, &a.descents, func(d *descent) {
+			c.Text(&d.corr)
 			c.state(&d.wanted)
-			c.texts(&d.asked)
-			list(c, &d.waves, c.texts)
-			c.time(&d.until)
-			if c.format >= 6 {
-				small(c, &d.pace, int(drained)+1)
+			c.Texts(&d.asked)
+			codec.List(c.Coder, &d.waves, c.Texts)
+			c.Time(&d.until)
+			if c.Format >= 6 {
+				codec.Small(c.Coder, &d.pace, int(drained)+1)
 			}
 		})
 	}
-	if c.format >= 3 {
+	if c.Format >= 3 {
 		c.automation(&a.auto)
 	}
-	if c.format >= 6 {
-		c.flags(&a.inPlace, &a.confirms, &a.turns)
+	if c.Format >= 6 {
+		c.Flags(&a.inPlace, &a.confirms, &a.turns)
 		c.rollout(&a.rollout)
 	}
-	if c.format >= 13 {
-		table(c, &a.successes, c.success)
-		c.texts(&a.doneJobs)
-		c.flags(&a.hadJobs)
+	if c.Format >= 13 {
+		codec.Table(c.Coder, &a.successes, c.success)
+		c.Texts(&a.doneJobs)
+		c.Flags(&a.hadJobs)
 	}
 }
 
-func numbers(c *coder, l *[]int32) { list(c, l, func(n *int32) { number(c, n) }) }
+func numbers(c *coder, l *[]int32) {
+	codec.List(c.Coder, l, func(n *int32) { codec.Number(c.Coder, n) })
+}
 
 func (c *coder) node(n *node) {
-	c.flags(&n.used, &n.machine, &n.dying, &n.removing)
+	c.Flags(&n.used, &n.machine, &n.dying, &n.removing)
 	if !n.used {
 		*n = node{}
 		return
 	}
-	c.text(&n.path)
-	if c.reading {
+	c.Text(&n.path)
+	if c.Reading {
 		n.decl = &model.Instance{}
 	}
 	c.declaration(n.decl)
-	c.texts(&n.drawn)
-	number(c, &n.parent)
-	number(c, &n.host)
-	number(c, &n.depth)
-	c.text(&n.removal)
+	c.Texts(&n.drawn)
+	codec.Number(c.Coder, &n.parent)
+	codec.Number(c.Coder, &n.host)
+	codec.Number(c.Coder, &n.depth)
+	c.Text(&n.removal)
 	numbers(c, &n.children)
 	c.state(&n.state)
-	c.time(&n.since)
+	c.Time(&n.since)
 	c.failure(&n.failure)
-	c.uint(&n.stateSeq)
-	if c.format >= 5 {
-		c.word(&n.outdated)
-		c.flags(&n.restarting)
+	c.Uint(&n.stateSeq)
+	if c.Format >= 5 {
+		c.Word(&n.outdated)
+		c.Flags(&n.restarting)
 	}
-	if c.format >= 6 {
+	if c.Format >= 6 {
 		c.version(&n.version)
-		number(c, &n.crashes)
-		c.word(&n.copyOf)
+		codec.Number(c.Coder, &n.crashes)
+		c.Word(&n.copyOf)
 	}
-	if c.format >= 7 {
-		c.flags(&n.surge, &n.pinned, &n.needsRestart)
-		optional(c, &n.weight, func(w *int) { number(c, w) })
+	if c.Format >= 7 {
+		c.Flags(&n.surge, &n.pinned, &n.needsRestart)
+		codec.Optional(c.Coder, &n.weight, func(w *int) { codec.Number(c.Coder, w) })
 	}
-	if c.format >= 8 {
-		list(c, &n.samples, c.sample)
-		table(c, &n.raised, c.time)
+	if c.Format >= 8 {
+		codec.List(c.Coder, &n.samples, c.sample)
+		codec.Table(c.Coder, &n.raised, c.Time)
 		c.state(&n.goal)
 	} else {
 		n.goal = n.assumedGoal()
 	}
-	if c.format >= 13 {
-		optional(c, &n.turn, c.turn)
+	if c.Format >= 13 {
+		codec.Optional(c.Coder, &n.turn, c.turn)
 	}
 }
 
 func (c *coder) host(h *host) {
-	number(c, &h.node)
-	c.flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.former,
+	codec.Number(c.Coder, &h.node)
+	c.Flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.former,
 		&h.reporting, &h.ahead)
 	for _, s := range []*string{&h.machineID, &h.address, &h.model, &h.epoch, &h.corr} {
-		c.text(s)
+		c.Text(s)
 	}
-	number(c, &h.gen)
-	number(c, &h.made)
-	number(c, &h.revision)
-	c.time(&h.moved)
-	c.time(&h.running)
-	if c.format >= 2 {
-		c.flags(&h.withdrawn)
-		number(c, &h.losses)
-		c.uint(&h.renewed)
+	codec.Number(c.Coder, &h.gen)
+	codec.Number(c.Coder, &h.made)
+	codec.Number(c.Coder, &h.revision)
+	c.Time(&h.moved)
+	c.Time(&h.running)
+	if c.Format >= 2 {
+		c.Flags(&h.withdrawn)
+		codec.Number(c.Coder, &h.losses)
+		c.Uint(&h.renewed)
 	}
-	if c.format >= 6 {
-		number(c, &h.protocol)
-		small(c, &h.pace, int(drained)+1)
+	if c.Format >= 6 {
+		codec.Number(c.Coder, &h.protocol)
+		codec.Small(c.Coder, &h.pace, int(drained)+1)
 		c.drain(&h.drain)
 	}
-	if c.format >= 9 {
+	if c.Format >= 9 {
 		c.replays(&h.replays)
 	}
-	if c.format >= 13 {
-		c.flags(&h.jobs.current, &h.jobs.some)
+	if c.Format >= 13 {
+		c.Flags(&h.jobs.current, &h.jobs.some)
 	}
-	c.texts(&h.dead)
+	c.Texts(&h.dead)
 	c.state(&h.before)
-	optional(c, &h.choice, func(x *choice) {
-		c.word(&x.target)
-		c.word(&x.handler)
-		table(c, &x.properties, c.text)
+	codec.Optional(c.Coder, &h.choice, func(x *choice) {
+		c.Word(&x.target)
+		c.Word(&x.handler)
+		codec.Table(c.Coder, &x.properties, c.Text)
 	})
-	list(c, &h.waiting, func(w *waiting) {
-		c.uint(&w.order)
-		small(c, &w.what, int(waitingMachine)+1)
-		c.text(&w.corr)
-		c.text(&w.path)
+	codec.List(c.Coder, &h.waiting, func(w *waiting) {
+		c.Uint(&w.order)
+		codec.Small(c.Coder, &w.what, int(waitingMachine)+1)
+		c.Text(&w.corr)
+		c.Text(&w.path)
 		if w.what == waitingBody {
 			c.message(&w.body)
 		}
@@ -354,16 +357,16 @@ func (c *coder) host(h *host) {
 func (c *coder) message(b *message.Body) {
 	r, isRequest := (*b).(*message.InstanceRequest)
 	plain := isRequest && len(r.Files) == 0 && !r.DryRun && r.Timeout == 0 && !r.KeepExports
-	c.flags(&plain)
+	c.Flags(&plain)
 	if !plain {
 		c.body(b)
 		return
 	}
-	if c.reading {
+	if c.Reading {
 		r = &message.InstanceRequest{}
 		*b = r
 	}
-	c.text(&r.Path)
+	c.Text(&r.Path)
 	c.state(&r.Status)
 }
 

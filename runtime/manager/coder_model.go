@@ -5,65 +5,66 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
 // graph codes the declared types without their positions in files. Derived data is computed again.
 func (c *coder) graph(g **model.Graph) {
 	there := *g != nil
-	c.flags(&there)
+	c.Flags(&there)
 	if !there {
 		*g = nil
 		return
 	}
 	var components []*model.Component
 	var facets []*model.Facet
-	if !c.reading {
+	if !c.Reading {
 		components, facets = (*g).Components(), (*g).Facets()
 	}
-	list(c, &components, func(p **model.Component) {
-		if c.reading {
+	codec.List(c.Coder, &components, func(p **model.Component) {
+		if c.Reading {
 			*p = &model.Component{}
 		}
 		c.component(*p)
 	})
-	list(c, &facets, func(p **model.Facet) {
-		if c.reading {
+	codec.List(c.Coder, &facets, func(p **model.Facet) {
+		if c.Reading {
 			*p = &model.Facet{}
 		}
 		c.facet(*p)
 	})
 	var policies map[string]model.Policy
-	if !c.reading {
+	if !c.Reading {
 		policies = (*g).Policies()
 	}
-	if c.format >= 2 {
-		table(c, &policies, c.policy)
+	if c.Format >= 2 {
+		codec.Table(c.Coder, &policies, c.policy)
 	}
-	if !c.reading {
+	if !c.Reading {
 		return
 	}
-	if c.err == nil && twice(components, facets) {
-		c.fail(errors.New("two types have one name"))
+	if c.Err == nil && twice(components, facets) {
+		c.Fail(errors.New("two types have one name"))
 	}
-	if c.err == nil {
+	if c.Err == nil {
 		*g = model.NewGraph(components, facets).WithPolicies(policies)
 	}
 }
 
 func (c *coder) policy(p *model.Policy) {
-	c.flags(&p.Job, &p.KeepLost)
-	number(c, &p.Retries)
-	number(c, &p.Delay)
-	if c.format >= 6 {
-		number(c, &p.Drain)
+	c.Flags(&p.Job, &p.KeepLost)
+	codec.Number(c.Coder, &p.Retries)
+	codec.Number(c.Coder, &p.Delay)
+	if c.Format >= 6 {
+		codec.Number(c.Coder, &p.Drain)
 		for _, s := range []*string{&p.Run, (*string)(&p.Ready.Kind), &p.Ready.Arg, &p.Reload, &p.Packages, &p.User, &p.Sync} {
-			c.text(s)
+			c.Text(s)
 		}
 	}
-	if c.format >= 10 {
-		c.flags(&p.Image, &p.KeepRunning)
-		c.text(&p.EarlyFor)
+	if c.Format >= 10 {
+		c.Flags(&p.Image, &p.KeepRunning)
+		c.Text(&p.EarlyFor)
 	}
 }
 
@@ -79,57 +80,57 @@ func twice(components []*model.Component, facets []*model.Facet) bool {
 }
 
 func (c *coder) component(t *model.Component) {
-	c.word(&t.Name)
-	c.word(&t.Installer.Name)
-	c.word(&t.Extends.Name)
+	c.Word(&t.Name)
+	c.Word(&t.Installer.Name)
+	c.Word(&t.Extends.Name)
 	c.refs(&t.Facets)
 	c.refs(&t.Children)
 	c.variables(&t.Exports)
-	list(c, &t.Imports, func(i *model.Import) {
-		c.word(&i.Prefix)
-		c.word(&i.Name)
-		c.flags(&i.Optional, &i.External)
+	codec.List(c.Coder, &t.Imports, func(i *model.Import) {
+		c.Word(&i.Prefix)
+		c.Word(&i.Name)
+		c.Flags(&i.Optional, &i.External)
 	})
 }
 
 func (c *coder) facet(t *model.Facet) {
-	c.word(&t.Name)
-	c.word(&t.Installer.Name)
+	c.Word(&t.Name)
+	c.Word(&t.Installer.Name)
 	c.refs(&t.Extends)
 	c.refs(&t.Children)
 	c.variables(&t.Exports)
 }
 
 func (c *coder) refs(l *[]model.Ref) {
-	list(c, l, func(r *model.Ref) { c.word(&r.Name) })
+	codec.List(c.Coder, l, func(r *model.Ref) { c.Word(&r.Name) })
 }
 
 func (c *coder) variables(l *[]model.Variable) {
-	list(c, l, func(v *model.Variable) {
-		c.word(&v.Name)
-		c.flags(&v.Value.Set, &v.Random)
-		c.text(&v.Value.Text)
-		c.word(&v.Kind)
+	codec.List(c.Coder, l, func(v *model.Variable) {
+		c.Word(&v.Name)
+		c.Flags(&v.Value.Set, &v.Random)
+		c.Text(&v.Value.Text)
+		c.Word(&v.Kind)
 	})
 }
 
 // declaration codes an instance without its children.
 func (c *coder) declaration(i *model.Instance) {
-	c.text(&i.Name)
-	c.word(&i.Component)
-	c.texts(&i.Channels)
+	c.Text(&i.Name)
+	c.Word(&i.Component)
+	c.Texts(&i.Channels)
 	c.overrides(&i.Overrides)
-	table(c, &i.Data, c.text)
-	c.word(&i.State)
-	if c.format >= 5 { // plans recognize copies by it
-		number(c, &i.Count)
+	codec.Table(c.Coder, &i.Data, c.Text)
+	c.Word(&i.State)
+	if c.Format >= 5 { // plans recognize copies by it
+		codec.Number(c.Coder, &i.Count)
 	}
 }
 
 func (c *coder) overrides(l *[]model.Override) {
-	list(c, l, func(o *model.Override) {
-		c.word(&o.Name)
-		c.text(&o.Value)
+	codec.List(c.Coder, l, func(o *model.Override) {
+		c.Word(&o.Name)
+		c.Text(&o.Value)
 	})
 }
 
@@ -140,19 +141,19 @@ func (c *coder) tree(i **model.Instance) { c.branch(i, 0) }
 
 func (c *coder) branch(i **model.Instance, depth int) {
 	if depth > deepest {
-		c.fail(errors.New("instances are nested too deep"))
+		c.Fail(errors.New("instances are nested too deep"))
 		return
 	}
-	optional(c, i, func(i *model.Instance) {
+	codec.Optional(c.Coder, i, func(i *model.Instance) {
 		c.declaration(i)
 		c.branches(&i.Children, depth+1)
 	})
 }
 
 func (c *coder) branches(l *[]*model.Instance, depth int) {
-	list(c, l, func(i **model.Instance) {
-		if c.branch(i, depth); c.reading && c.err == nil && *i == nil {
-			c.fail(errors.New("an instance is missing"))
+	codec.List(c.Coder, l, func(i **model.Instance) {
+		if c.branch(i, depth); c.Reading && c.Err == nil && *i == nil {
+			c.Fail(errors.New("an instance is missing"))
 		}
 	})
 }
@@ -161,70 +162,70 @@ func (c *coder) descriptor(d *model.Descriptor) {
 	for _, s := range []*string{
 		&d.Name, &d.DisplayName, &d.Version, &d.Description, &d.DSL, &d.GraphEntry, &d.InstanceEntry, &d.ExportsPrefix,
 	} {
-		c.text(s)
+		c.Text(s)
 	}
-	c.texts(&d.Tags)
-	list(c, &d.Exports, func(e *model.Export) {
-		c.text(&e.Variable)
-		c.text(&e.Alias)
+	c.Texts(&d.Tags)
+	codec.List(c.Coder, &d.Exports, func(e *model.Export) {
+		c.Text(&e.Variable)
+		c.Text(&e.Alias)
 	})
 }
 
 func (c *coder) application(p **model.Application) {
-	optional(c, p, func(t *model.Application) {
+	codec.Optional(c.Coder, p, func(t *model.Application) {
 		c.descriptor(&t.Descriptor)
 		c.graph(&t.Graph)
 		c.branches(&t.Instances, 0)
-		if c.format >= 3 {
+		if c.Format >= 3 {
 			c.scripts(&t.Scripts)
 		}
-		if c.format >= 6 {
-			c.flags(&t.Rollout)
+		if c.Format >= 6 {
+			c.Flags(&t.Rollout)
 		}
 	})
 }
 
 // files codes references to files, without their content.
 func (c *coder) files(l *[]message.File) {
-	list(c, l, func(f *message.File) {
-		c.text(&f.Name)
-		c.text(&f.SHA256)
-		number(c, &f.Size)
-		c.word(&f.Mode)
+	codec.List(c.Coder, l, func(f *message.File) {
+		c.Text(&f.Name)
+		c.Text(&f.SHA256)
+		codec.Number(c.Coder, &f.Size)
+		c.Word(&f.Mode)
 	})
 }
 
-func (c *coder) state(s *lifecycle.State) { small(c, s, len(lifecycle.States())) }
+func (c *coder) state(s *lifecycle.State) { codec.Small(c.Coder, s, len(lifecycle.States())) }
 
 func (c *coder) failure(p **lifecycle.Failure) {
-	optional(c, p, func(f *lifecycle.Failure) {
-		c.time(&f.Time)
-		c.word(&f.Operation)
-		c.text(&f.Request)
-		number(c, &f.ExitCode)
-		c.text(&f.Message)
-		if c.format >= 2 {
-			number(c, &f.Tries)
-			number(c, &f.Most)
-			c.time(&f.Next)
+	codec.Optional(c.Coder, p, func(f *lifecycle.Failure) {
+		c.Time(&f.Time)
+		c.Word(&f.Operation)
+		c.Text(&f.Request)
+		codec.Number(c.Coder, &f.ExitCode)
+		c.Text(&f.Message)
+		if c.Format >= 2 {
+			codec.Number(c.Coder, &f.Tries)
+			codec.Number(c.Coder, &f.Most)
+			c.Time(&f.Next)
 		}
-		if c.format >= 6 {
-			c.flags(&f.Persistent)
-			c.text(&f.Cause.Output)
-			c.text(&f.Cause.File)
-			number(c, &f.Cause.Line)
+		if c.Format >= 6 {
+			c.Flags(&f.Persistent)
+			c.Text(&f.Cause.Output)
+			c.Text(&f.Cause.File)
+			codec.Number(c.Coder, &f.Cause.Line)
 		}
 	})
 }
 
 func (c *coder) target(t *Target) {
-	c.text(&t.ID)
-	c.text(&t.Text)
-	table(c, &t.Properties, c.text)
+	c.Text(&t.ID)
+	c.Text(&t.Text)
+	codec.Table(c.Coder, &t.Properties, c.Text)
 	c.template(&t.Creator)
 }
 
 func (c *coder) template(id *TemplateID) {
-	c.word(&id.Name)
-	c.word(&id.Version)
+	c.Word(&id.Name)
+	c.Word(&id.Version)
 }

@@ -3,6 +3,8 @@ package manager
 import (
 	"fmt"
 	"reflect"
+
+	"github.com/roboconf/workbench/runtime/manager/codec"
 )
 
 // emptyOps returns the operations by their number in stored journals, from 1 on. Add new ones at the end.
@@ -63,45 +65,45 @@ func (c *coder) operation(p *Op) {
 	ops := emptyOps()
 	kind := uint64(0)
 	for i, op := range ops {
-		if !c.reading && reflect.TypeOf(op) == reflect.TypeOf(*p) {
+		if !c.Reading && reflect.TypeOf(op) == reflect.TypeOf(*p) {
 			kind = uint64(i) + 1
 		}
 	}
-	c.uint(&kind)
+	c.Uint(&kind)
 	if kind == 0 || kind > uint64(len(ops)) {
-		c.fail(fmt.Errorf("unknown kind of operation: %d", kind))
+		c.Fail(fmt.Errorf("unknown kind of operation: %d", kind))
 		return
 	}
-	if c.reading {
+	if c.Reading {
 		*p = ops[kind-1]
 	}
 	switch op := (*p).(type) {
 	case Create:
 		c.application(&op.Template)
-		c.text(&op.Description)
+		c.Text(&op.Description)
 		c.recipes(&op.Recipes)
 		*p = op
 	case Request:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		c.state(&op.State)
 		*p = op
 	case DeployAndStart:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		*p = op
 	case StopAll:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		*p = op
 	case UndeployAll:
-		c.text(&op.Path)
-		if c.format >= 2 {
-			c.flags(&op.Software, &op.Now)
+		c.Text(&op.Path)
+		if c.Format >= 2 {
+			c.Flags(&op.Software, &op.Now)
 		}
 		*p = op
 	case Add:
-		c.text(&op.Parent)
+		c.Text(&op.Parent)
 		c.tree(&op.Instance)
-		if c.format >= 7 {
-			c.text(&op.SurgeOf)
+		if c.Format >= 7 {
+			c.Text(&op.SurgeOf)
 		}
 		*p = op
 	default:
@@ -112,44 +114,44 @@ func (c *coder) operation(p *Op) {
 func (c *coder) operationOnModel(p *Op) {
 	switch op := (*p).(type) {
 	case Remove:
-		c.text(&op.Path)
-		c.flags(&op.Deferred)
+		c.Text(&op.Path)
+		c.Flags(&op.Deferred)
 		*p = op
 	case Rename:
-		c.text(&op.Path)
-		c.text(&op.Name)
+		c.Text(&op.Path)
+		c.Text(&op.Name)
 		*p = op
 	case Replicate:
-		c.text(&op.Path)
-		c.text(&op.Name)
+		c.Text(&op.Path)
+		c.Text(&op.Name)
 		*p = op
 	case SetValues:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		c.overrides(&op.Overrides)
-		if c.format >= 6 {
-			table(c, &op.Data, c.text)
-			c.flags(&op.WithData)
+		if c.Format >= 6 {
+			codec.Table(c.Coder, &op.Data, c.Text)
+			c.Flags(&op.WithData)
 		}
 		*p = op
 	case Restart:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		*p = op
 	case SetGraph:
 		c.graph(&op.Graph)
 		*p = op
 	case Bind:
-		c.text(&op.Prefix)
-		c.texts(&op.Apps)
+		c.Text(&op.Prefix)
+		c.Texts(&op.Apps)
 		*p = op
 	case Cancel:
-		c.text(&op.ID)
-		c.text(&op.Path)
+		c.Text(&op.ID)
+		c.Text(&op.Path)
 		*p = op
 	case SetRecipes:
 		c.recipes(&op.Recipes)
 		*p = op
 	case Describe:
-		c.text(&op.Description)
+		c.Text(&op.Description)
 		*p = op
 	case Upgrade:
 		c.template(&op.Template)
@@ -163,34 +165,34 @@ func (c *coder) operationOnTargets(p *Op) {
 	switch op := (*p).(type) {
 	case LoadTemplate:
 		c.template(&op.ID)
-		c.text(&op.Prefix)
-		list(c, &op.Targets, func(b *Brought) {
+		c.Text(&op.Prefix)
+		codec.List(c.Coder, &op.Targets, func(b *Brought) {
 			c.target(&b.Target)
-			c.text(&b.Component)
+			c.Text(&b.Component)
 		})
-		c.flags(&op.Again)
+		c.Flags(&op.Again)
 		*p = op
 	case DeleteTemplate:
 		c.template(&op.ID)
-		c.flags(&op.Targets)
+		c.Flags(&op.Targets)
 		*p = op
 	case SetTarget:
 		c.target(&op.Target)
-		c.flags(&op.Change)
+		c.Flags(&op.Change)
 		*p = op
 	case RemoveTarget:
-		c.text(&op.ID)
-		c.flags(&op.Force)
+		c.Text(&op.ID)
+		c.Flags(&op.Force)
 		*p = op
 	case Hint:
-		c.text(&op.Target)
-		c.text(&op.App)
+		c.Text(&op.Target)
+		c.Text(&op.App)
 		c.template(&op.Template)
-		c.flags(&op.Off)
+		c.Flags(&op.Off)
 		*p = op
 	case Associate:
-		c.text(&op.Element)
-		c.text(&op.Target)
+		c.Text(&op.Element)
+		c.Text(&op.Target)
 		c.template(&op.Template)
 		*p = op
 	default:
@@ -201,36 +203,36 @@ func (c *coder) operationOnTargets(p *Op) {
 func (c *coder) operationOnAgents(p *Op) {
 	switch op := (*p).(type) {
 	case Recheck:
-		c.text(&op.Handler)
+		c.Text(&op.Handler)
 		*p = op
 	case Ping:
-		c.text(&op.Path)
-		c.text(&op.Text)
-		c.text(&op.Nonce)
+		c.Text(&op.Path)
+		c.Text(&op.Text)
+		c.Text(&op.Nonce)
 		*p = op
 	case SetLogLevel:
-		c.text(&op.Path)
-		c.text(&op.Level)
-		c.text(&op.Logger)
+		c.Text(&op.Path)
+		c.Text(&op.Level)
+		c.Text(&op.Logger)
 		*p = op
 	case GatherLogs:
-		c.text(&op.Path)
-		number(c, &op.MaxBytes)
-		c.time(&op.Since)
+		c.Text(&op.Path)
+		codec.Number(c.Coder, &op.MaxBytes)
+		c.Time(&op.Since)
 		*p = op
 	case MoveAgent:
-		c.text(&op.Path)
-		c.text(&op.Kind)
-		c.time(&op.Deadline)
+		c.Text(&op.Path)
+		c.Text(&op.Kind)
+		c.Time(&op.Deadline)
 		*p = op
 	case Confirm:
-		c.flags(&op.Importers)
+		c.Flags(&op.Importers)
 		*p = op
 	case ResetAgent:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		*p = op
 	case LoseAgent:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		*p = op
 	default:
 		c.operationOnRollouts(p)
@@ -238,8 +240,8 @@ func (c *coder) operationOnAgents(p *Op) {
 }
 
 func (c *coder) recipes(l *[]Recipe) {
-	list(c, l, func(r *Recipe) {
-		c.word(&r.Component)
+	codec.List(c.Coder, l, func(r *Recipe) {
+		c.Word(&r.Component)
 		c.files(&r.Files)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -16,29 +17,29 @@ import (
 func (c *coder) operationOnRollouts(p *Op) {
 	switch op := (*p).(type) {
 	case Rollout:
-		number(c, &op.Release)
+		codec.Number(c.Coder, &op.Release)
 		c.steps(&op.Steps)
-		table(c, &op.Targets, c.text)
-		c.flags(&op.InPlace, &op.OrBack)
-		if c.format >= 7 {
-			optional(c, &op.Order, c.rolloutOrder)
+		codec.Table(c.Coder, &op.Targets, c.Text)
+		c.Flags(&op.InPlace, &op.OrBack)
+		if c.Format >= 7 {
+			codec.Optional(c.Coder, &op.Order, c.rolloutOrder)
 		}
 		*p = op
 	case StartAlone:
-		c.text(&op.Path)
-		c.flags(&op.Upgrade)
+		c.Text(&op.Path)
+		c.Flags(&op.Upgrade)
 		*p = op
 	case Weigh:
 		c.weigh(&op)
 		*p = op
 	case Watch:
-		c.word(&op.Type)
-		c.text(&op.Stage)
-		number(c, &op.For)
-		c.texts(&op.Events)
+		c.Word(&op.Type)
+		c.Text(&op.Stage)
+		codec.Number(c.Coder, &op.For)
+		c.Texts(&op.Events)
 		*p = op
 	case Reload:
-		c.text(&op.Path)
+		c.Text(&op.Path)
 		*p = op
 	default:
 		c.operationOnRules(p)
@@ -47,18 +48,18 @@ func (c *coder) operationOnRollouts(p *Op) {
 
 func (c *coder) steps(l *[]RolloutStep) {
 	if c.inSteps {
-		c.fail(errors.New("a rollout contains another one"))
+		c.Fail(errors.New("a rollout contains another one"))
 		return
 	}
 	c.inSteps = true
-	list(c, l, func(s *RolloutStep) {
+	codec.List(c.Coder, l, func(s *RolloutStep) {
 		some := s.Op != nil
-		if c.flags(&some, &s.Gate); some {
+		if c.Flags(&some, &s.Gate); some {
 			c.operation(&s.Op)
 		}
-		list(c, &s.After, func(n *int) { number(c, n) })
-		if c.format >= 7 {
-			c.text(&s.NoReturn)
+		codec.List(c.Coder, &s.After, func(n *int) { codec.Number(c.Coder, n) })
+		if c.Format >= 7 {
+			c.Text(&s.NoReturn)
 		}
 	})
 	c.inSteps = false
@@ -66,51 +67,51 @@ func (c *coder) steps(l *[]RolloutStep) {
 
 func (c *coder) rollout(r *execution) {
 	s := &r.status
-	if number(c, &s.ID); s.ID == 0 {
+	if codec.Number(c.Coder, &s.ID); s.ID == 0 {
 		return
 	}
 	for _, n := range []*int{&s.Release, &s.Begun, &s.Done, &s.Steps, &s.Upgraded, &s.Upgrades, &r.next, &r.accepted} {
-		number(c, n)
+		codec.Number(c.Coder, n)
 	}
 	for _, text := range []*string{(*string)(&s.State), &s.Reason, &r.corr, &r.refusal} {
-		c.text(text)
+		c.Text(text)
 	}
-	c.time(&s.Began)
-	c.time(&s.Ended)
-	c.time(&r.until)
-	c.flags(&s.Failed, &s.Refused, &s.Back, &r.orBack)
+	c.Time(&s.Began)
+	c.Time(&s.Ended)
+	c.Time(&r.until)
+	c.Flags(&s.Failed, &s.Refused, &s.Back, &r.orBack)
 	c.steps(&r.steps)
-	table(c, &r.targets, c.text)
-	list(c, &r.open, func(o *openStep) {
-		number(c, &o.number)
-		number(c, &o.tries)
-		c.text(&o.path)
-		c.text(&o.failure)
-		c.texts(&o.serving)
-		c.texts(&o.mended)
-		c.texts(&o.importers)
+	codec.Table(c.Coder, &r.targets, c.Text)
+	codec.List(c.Coder, &r.open, func(o *openStep) {
+		codec.Number(c.Coder, &o.number)
+		codec.Number(c.Coder, &o.tries)
+		c.Text(&o.path)
+		c.Text(&o.failure)
+		c.Texts(&o.serving)
+		c.Texts(&o.mended)
+		c.Texts(&o.importers)
 		c.checks(&o.checks)
-		c.time(&o.earlier)
-		c.flags(&o.confirming, &o.failed, &o.forced)
-		if c.format >= 7 {
-			number(c, &o.passed)
+		c.Time(&o.earlier)
+		c.Flags(&o.confirming, &o.failed, &o.forced)
+		if c.Format >= 7 {
+			codec.Number(c.Coder, &o.passed)
 		}
 	})
-	if c.format < 7 {
+	if c.Format < 7 {
 		return
 	}
-	if c.format >= 13 {
+	if c.Format >= 13 {
 		c.wait(&r.others)
 	}
-	c.text(&s.Stage)
-	c.text(&s.NoReturn)
-	c.time(&s.Until)
-	list(c, &r.weights, c.weigh)
-	if optional(c, &r.order, c.rolloutOrder); r.order != nil {
+	c.Text(&s.Stage)
+	c.Text(&s.NoReturn)
+	c.Time(&s.Until)
+	codec.List(c.Coder, &r.weights, c.weigh)
+	if codec.Optional(c.Coder, &r.order, c.rolloutOrder); r.order != nil {
 		c.graph(&r.former.graph)
-		table(c, &r.former.recipes, c.files)
-		table(c, &r.former.decls, func(p **model.Instance) {
-			if c.reading {
+		codec.Table(c.Coder, &r.former.recipes, c.files)
+		codec.Table(c.Coder, &r.former.decls, func(p **model.Instance) {
+			if c.Reading {
 				*p = &model.Instance{}
 			}
 			c.declaration(*p)
@@ -119,73 +120,73 @@ func (c *coder) rollout(r *execution) {
 }
 
 func (c *coder) rolloutOrder(o *Order) {
-	list(c, &o.Invariants, func(l *rollout.Line) {
-		c.word(&l.File)
-		number(c, &l.Number)
-		small(c, &l.Kind, int(rollout.NeverWithout)+1)
+	codec.List(c.Coder, &o.Invariants, func(l *rollout.Line) {
+		c.Word(&l.File)
+		codec.Number(c.Coder, &l.Number)
+		codec.Small(c.Coder, &l.Kind, int(rollout.NeverWithout)+1)
 		c.subject(&l.Subject)
 		c.subject(&l.Other)
-		number(c, &l.Amount.N)
+		codec.Number(c.Coder, &l.Amount.N)
 	})
-	c.texts(&o.Changing)
-	c.texts(&o.Old)
-	c.flags(&o.Back)
+	c.Texts(&o.Changing)
+	c.Texts(&o.Old)
+	c.Flags(&o.Back)
 }
 
 func (c *coder) subject(s *rollout.Subject) {
-	c.word((*string)(&s.Age))
-	c.word(&s.Type)
+	c.Word((*string)(&s.Age))
+	c.Word(&s.Type)
 }
 
 func (c *coder) weigh(w *Weigh) {
 	c.subject(&w.Subject)
-	number(c, &w.Weight)
-	c.flags(&w.Reset)
+	codec.Number(c.Coder, &w.Weight)
+	c.Flags(&w.Reset)
 }
 
 func (c *coder) checks(l *[]check) {
-	list(c, l, func(k *check) {
-		c.word(&k.app)
-		c.text(&k.id)
-		c.text(&k.path)
+	codec.List(c.Coder, l, func(k *check) {
+		c.Word(&k.app)
+		c.Text(&k.id)
+		c.Text(&k.path)
 	})
 }
 
 func (c *coder) wait(w *wait) {
 	c.checks(&w.checks)
-	c.time(&w.until)
+	c.Time(&w.until)
 }
 
 func (c *coder) turn(t *turn) {
-	small(c, &t.phase, int(undrained)+1)
+	codec.Small(c.Coder, &t.phase, int(undrained)+1)
 	c.wait(&t.wait)
 }
 
 func (c *coder) barrier(b *barrier.Barrier) {
 	data, err := b.MarshalJSON()
-	if c.bytes(&data); c.reading && c.err == nil {
+	if c.Bytes(&data); c.Reading && c.Err == nil {
 		err = b.UnmarshalJSON(data)
 	}
 	if err != nil {
-		c.fail(err)
+		c.Fail(err)
 	}
 }
 
 func (c *coder) drain(p **drain) {
-	optional(c, p, func(d *drain) {
-		c.text(&d.path)
-		small(c, &d.phase, int(overdue)+1)
+	codec.Optional(c.Coder, p, func(d *drain) {
+		c.Text(&d.path)
+		codec.Small(c.Coder, &d.phase, int(overdue)+1)
 		c.checks(&d.checks)
-		c.time(&d.until)
+		c.Time(&d.until)
 	})
 }
 
 func (c *coder) version(v *message.InstanceVersion) {
 	text := v.String()
-	if c.word(&text); c.reading {
+	if c.Word(&text); c.Reading {
 		var err error
 		if *v, err = message.ParseInstanceVersion(text); err != nil {
-			c.fail(err)
+			c.Fail(err)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -25,10 +26,10 @@ type replays struct {
 }
 
 func (c *coder) replays(r *replays) {
-	c.texts(&r.disks)
-	number(c, &r.count)
-	c.time(&r.at)
-	c.flags(&r.held, &r.moved)
+	c.Texts(&r.disks)
+	codec.Number(c.Coder, &r.count)
+	c.Time(&r.at)
+	c.Flags(&r.held, &r.moved)
 }
 
 // fence records that the present agent of a machine is replaced.

@@ -31,12 +31,12 @@ func seedApp(f *testing.F) []byte {
 		Body: &message.AgentHeartbeat{ModelRequired: true},
 	}})
 	step(Do{ID: "2", App: "app", Op: Remove{Path: "/vm/db"}})
-	c := &coder{format: journalFormat}
+	c := encoder(journalFormat)
 	c.app(m.apps["app"])
-	if c.err != nil {
-		f.Fatal(c.err)
+	if c.Err != nil {
+		f.Fatal(c.Err)
 	}
-	return c.b
+	return c.Data
 }
 
 // FuzzApplication decodes any bytes as an application, with a valid checksum. They are refused, or the state is
@@ -71,8 +71,8 @@ func FuzzApplication(f *testing.F) {
 func TestSuccessOfFormat13IsRead(t *testing.T) {
 	want := success{releases: []string{"r1"}, covered: 1, databases: []database{{path: "/db", binding: true}}, withheld: true}
 	var got success
-	c := &coder{format: 13, reading: true, words: map[string]string{}, b: []byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02")}
-	if c.success(&got); c.err != nil || len(c.b) > 0 || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v", got, c.err)
+	c := decoder([]byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02"), 13)
+	if c.success(&got); c.Err != nil || len(c.Data) > 0 || !reflect.DeepEqual(got, want) {
+		t.Errorf("%+v, %v", got, c.Err)
 	}
 }

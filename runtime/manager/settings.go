@@ -1,6 +1,10 @@
 package manager
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/manager/codec"
+)
 
 // settings are the parts of Config on which a replay depends. They are stored in the journal.
 type settings struct {
@@ -40,21 +44,21 @@ func (c Config) settings() settings {
 }
 
 func (c *coder) settings(s *settings) {
-	c.text(&s.domain)
+	c.Text(&s.domain)
 	var has [latestSteps + 1]bool // the store has one flag for each format
 	for format := range latestSteps + 1 {
 		has[format] = s.since(format)
 	}
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
-	c.flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
+	c.Flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
 		&restored, &has[formatReplays], &s.restarts, &has[formatBarriers], &has[formatLookahead])
 	for format := range latestSteps + 1 {
-		if c.reading && has[format] {
+		if c.Reading && has[format] {
 			s.format = format
 		}
 	}
 	if restored {
 		c.takeover(&s.takeover)
 	}
-	list(c, &s.forbidden, func(n *int) { number(c, n) })
+	codec.List(c.Coder, &s.forbidden, func(n *int) { codec.Number(c.Coder, n) })
 }

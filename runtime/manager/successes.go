@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -38,20 +39,20 @@ type jobsSent struct {
 }
 
 func (c *coder) success(s *success) {
-	c.texts(&s.releases)
-	number(c, &s.covered)
-	list(c, &s.databases, func(d *database) {
-		c.text(&d.path)
-		c.word(&d.prefix)
-		c.word(&d.values)
-		c.flags(&d.binding, &d.durable, &d.lost)
+	c.Texts(&s.releases)
+	codec.Number(c.Coder, &s.covered)
+	codec.List(c.Coder, &s.databases, func(d *database) {
+		c.Text(&d.path)
+		c.Word(&d.prefix)
+		c.Word(&d.values)
+		c.Flags(&d.binding, &d.durable, &d.lost)
 	})
 	c.variables(&s.exports)
-	c.texts(&s.images)
-	c.text(&s.returnedTo)
-	c.flags(&s.returning, &s.withheld, &s.diskLost)
-	if c.format >= 14 {
-		c.texts(&s.runs)
+	c.Texts(&s.images)
+	c.Text(&s.returnedTo)
+	c.Flags(&s.returning, &s.withheld, &s.diskLost)
+	if c.Format >= 14 {
+		c.Texts(&s.runs)
 	}
 }
 

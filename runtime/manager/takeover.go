@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -31,11 +32,11 @@ type TakeoverNote struct{ App, Text string }
 func (t Takeover) floor() int { return t.Count * 1_000_000 }
 
 func (c *coder) takeover(t *Takeover) {
-	number(c, &t.Count)
-	c.flags(&t.Lost)
-	list(c, &t.Machines, func(f *FoundMachine) {
+	codec.Number(c.Coder, &t.Count)
+	c.Flags(&t.Lost)
+	codec.List(c.Coder, &t.Machines, func(f *FoundMachine) {
 		c.about(&f.App, &f.Path, &f.Gen)
-		c.text(&f.ID)
+		c.Text(&f.ID)
 	})
 }
 
