@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // The rules of safety of an environment. A manager holds them for all its clients. A gateway holds them too, because it

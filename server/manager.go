@@ -20,8 +20,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/updates"
-	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/server/picture"
 )
 

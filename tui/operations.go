@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"

@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
 )
@@ -111,7 +112,7 @@ func probeRows(probes []manager.ProbeStatus, now time.Time) (rows [][]string) {
 			quantity = p.Quantity
 		}
 		if n := p.Numbers; n != nil && n.Count > 1 {
-			least, most = manager.Figure(n.Min), manager.Figure(n.Max)
+			least, most = status.Figure(n.Min), status.Figure(n.Max)
 		}
 		means, _ := p.Series(chartWidth, now)
 		chart, _, _ := widget.Chart(glyphs, means, 1)

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/whatif"

@@ -6,17 +6,18 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // App is a snapshot of an application. Callers must not change what it refers to.
 type App struct {
-	manager.Summary
+	status.Summary
 	Version   uint64
 	Graph     *model.Graph
 	Instances []*model.Instance
-	Statuses  []manager.Status // parents first
-	Recipes   []manager.Recipe
+	Statuses  []status.Status // parents first
+	Recipes   []operation.Recipe
 	// Requested has the properties that each machine was requested with, by path. Only the manager knows them.
 	Requested map[string]map[string]string `json:"-"`
 	// Barrier says whether it has settled. A manager of an earlier release does not tell.
@@ -24,23 +25,23 @@ type App struct {
 	// Recovering means that started instances may fail requests until they have applied their imports. Only the manager knows it.
 	Recovering bool `json:"-"`
 	// Automation are the commands, rules and probes. Measured values change without the Version.
-	Automation manager.Automation
-	Rollout    manager.RolloutStatus // the last one
-	Damaged    string                // why it could not be read (MG-53); the other fields are empty then
+	Automation status.Automation
+	Rollout    status.RolloutStatus // the last one
+	Damaged    string               // why it could not be read (MG-53); the other fields are empty then
 }
 
 // Status returns the status of one instance.
-func (a App) Status(path string) (manager.Status, bool) {
-	i := slices.IndexFunc(a.Statuses, func(s manager.Status) bool { return s.Path == path })
+func (a App) Status(path string) (status.Status, bool) {
+	i := slices.IndexFunc(a.Statuses, func(s status.Status) bool { return s.Path == path })
 	if i < 0 {
-		return manager.Status{}, false
+		return status.Status{}, false
 	}
 	return a.Statuses[i], true
 }
 
 // All reports whether every instance is in a state. It is true without instances.
 func (a App) All(state lifecycle.State) bool {
-	return !slices.ContainsFunc(a.Statuses, func(s manager.Status) bool { return s.State != state })
+	return !slices.ContainsFunc(a.Statuses, func(s status.Status) bool { return s.State != state })
 }
 
 // Stored returns the snapshot for a reader that hears no agent: the states on all existing machines are Unknown.

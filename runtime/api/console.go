@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // Locale says how texts are written for a user.
@@ -144,8 +144,8 @@ type Fact struct {
 
 // Chart has the values of a probe.
 type Chart struct {
-	Points []manager.Point `json:"points"`
-	Step   int             `json:"step"` // seconds from one point to the next, unless values are missing
+	Points []status.Point `json:"points"`
+	Step   int            `json:"step"` // seconds from one point to the next, unless values are missing
 }
 
 // Act is a request that the console offers.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // LogLine is a line that a recipe printed.
@@ -66,5 +66,5 @@ type Record struct {
 	Failed    bool      `json:"failed,omitempty"` // the change leaves a failure, or the operation is refused
 	Seq       uint64    `json:"seq,omitempty"`    // newer records have higher numbers
 
-	Run manager.CommandRun `json:"-"` // as in the store; clients have it in Text
+	Run status.CommandRun `json:"-"` // as in the store; clients have it in Text
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // PlanQuery says which plan is wanted.
@@ -65,7 +65,7 @@ type Plan struct {
 	// Behind are the paths of the instances that still run older files or values after the steps.
 	Behind []string `json:"behind,omitempty"`
 	// Rollout is the open rollout of these files. Applying the plan continues and follows it.
-	Rollout *manager.RolloutStatus `json:"rollout,omitempty"`
+	Rollout *status.RolloutStatus `json:"rollout,omitempty"`
 	// Phases is the number of its numbered lines if a search has ordered the steps. Its rehearsal has a time line then.
 	Phases int `json:"phases,omitempty"`
 	// Conflict is set if no rollout keeps the invariants. Its headline is also one of the barriers.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // Release is a set of files that was applied to a deployment. Releases are numbered from 1.
@@ -22,7 +22,7 @@ type Release struct {
 	Reason  string   `json:"reason,omitempty"`  // why it failed, or why a gate aborted it
 	Current bool     `json:"current,omitempty"` // it is the last one, which the deployment should run
 	// Rollout is its rollout, while that is open.
-	Rollout *manager.RolloutStatus `json:"rollout,omitempty"`
+	Rollout *status.RolloutStatus `json:"rollout,omitempty"`
 }
 
 // Result is what became of a release.

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // PathQuery selects an instance.
@@ -67,9 +66,9 @@ type Execution struct {
 }
 
 // RequestFor describes an operation, as text if that says all of it.
-func RequestFor(op manager.Op) (OperationRequest, error) {
-	if bind, is := op.(manager.Bind); is && len(bind.Apps) == 0 {
-		op = manager.Bind{Prefix: bind.Prefix}
+func RequestFor(op operation.Op) (OperationRequest, error) {
+	if bind, is := op.(operation.Bind); is && len(bind.Apps) == 0 {
+		op = operation.Bind{Prefix: bind.Prefix}
 	}
 	words := operation.Words(op)
 	same, err := operation.Read(words)
@@ -77,27 +76,27 @@ func RequestFor(op manager.Op) (OperationRequest, error) {
 		return OperationRequest{Operation: words}, nil
 	}
 	switch op := op.(type) {
-	case manager.Add:
+	case operation.Add:
 		return OperationRequest{Add: &Addition{op.Parent, op.Instance}}, nil
-	case manager.RunCommand:
+	case operation.RunCommand:
 		return OperationRequest{Execute: new(Execution(op))}, nil
 	}
 	return OperationRequest{}, cmp.Or(err, fmt.Errorf("%s: the API has no request for this operation", words))
 }
 
 // Op is the inverse of RequestFor.
-func (q OperationRequest) Op() (manager.Op, error) {
+func (q OperationRequest) Op() (operation.Op, error) {
 	switch {
 	case q.Add == nil && q.Execute == nil:
 		return operation.Read(q.Operation)
 	case q.Operation != "" || q.Add != nil && q.Execute != nil:
 		return nil, errors.New("give only one of operation, add and execute")
 	case q.Execute != nil:
-		return manager.RunCommand(*q.Execute), nil
+		return operation.RunCommand(*q.Execute), nil
 	case hasNull(q.Add.Instance):
 		return nil, errors.New("add: an instance is missing")
 	}
-	return manager.Add{Parent: q.Add.Parent, Instance: q.Add.Instance}, nil
+	return operation.Add{Parent: q.Add.Parent, Instance: q.Add.Instance}, nil
 }
 
 func hasNull(i *model.Instance) bool { return i == nil || slices.ContainsFunc(i.Children, hasNull) }

@@ -41,6 +41,9 @@ func newSchemas(t *testing.T) *schemas {
 func (s *schemas) name(t reflect.Type) string {
 	name := t.Name()
 	if pkg := path.Base(t.PkgPath()); name != "" && !inAPI(t) {
+		if pkg == "status" || pkg == "operation" { // generated clients have these names
+			pkg = "manager"
+		}
 		name = capital(pkg) + name
 	}
 	if other := s.types[name]; name != "" && other != nil && other != t {

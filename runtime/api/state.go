@@ -6,8 +6,9 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // Have describes a deployment for the planner.
@@ -40,25 +41,25 @@ type View struct {
 type StateChange struct {
 	Model *Model `json:"model,omitempty"`
 	// Statuses are those of all instances if All is true, otherwise those that changed.
-	Statuses   []manager.Status       `json:"statuses,omitempty"`
-	All        bool                   `json:"all,omitempty"`
-	Automation *manager.Automation    `json:"automation,omitempty"` // the commands and rules
-	Faults     *[]Fault               `json:"faults,omitempty"`
-	Rollout    *manager.RolloutStatus `json:"rollout,omitempty"`
-	Barrier    *barrier.Result        `json:"barrier,omitempty"`
+	Statuses   []status.Status       `json:"statuses,omitempty"`
+	All        bool                  `json:"all,omitempty"`
+	Automation *status.Automation    `json:"automation,omitempty"` // the commands and rules
+	Faults     *[]Fault              `json:"faults,omitempty"`
+	Rollout    *status.RolloutStatus `json:"rollout,omitempty"`
+	Barrier    *barrier.Result       `json:"barrier,omitempty"`
 }
 
 // Model is what the files of a deployed application declare. It is empty before the first plan is applied.
 type Model struct {
-	Name          string             `json:"name,omitempty"`
-	Description   string             `json:"description,omitempty"`
-	Template      manager.TemplateID `json:"template,omitzero"`
-	ExportsPrefix string             `json:"exportsPrefix,omitempty"`
-	Exports       []model.Export     `json:"exports,omitempty"`
-	Graph         *Graph             `json:"graph,omitempty"`
-	Instances     []*model.Instance  `json:"instances,omitempty"`
-	Recipes       []manager.Recipe   `json:"recipes,omitempty"`
-	Damaged       string             `json:"damaged,omitempty"` // why the application could not be read
+	Name          string               `json:"name,omitempty"`
+	Description   string               `json:"description,omitempty"`
+	Template      operation.TemplateID `json:"template,omitzero"`
+	ExportsPrefix string               `json:"exportsPrefix,omitempty"`
+	Exports       []model.Export       `json:"exports,omitempty"`
+	Graph         *Graph               `json:"graph,omitempty"`
+	Instances     []*model.Instance    `json:"instances,omitempty"`
+	Recipes       []operation.Recipe   `json:"recipes,omitempty"`
+	Damaged       string               `json:"damaged,omitempty"` // why the application could not be read
 }
 
 // Graph has the types of an application as they are declared.
@@ -129,7 +130,7 @@ func (v View) With(c StateChange) View {
 	if c.All {
 		a.Statuses = c.Statuses
 	} else if len(c.Statuses) > 0 {
-		changed := map[string]manager.Status{}
+		changed := map[string]status.Status{}
 		for _, st := range c.Statuses {
 			changed[st.Path] = st
 		}

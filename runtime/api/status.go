@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // Fault is an active fault.
@@ -58,11 +58,11 @@ type Status struct {
 	// Release is the one that the deployment should run.
 	Release ReleaseName `json:"release,omitzero"`
 	// Rollout is the last rollout.
-	Rollout manager.RolloutStatus `json:"rollout,omitzero"`
+	Rollout status.RolloutStatus `json:"rollout,omitzero"`
 	// Barrier says whether every instance is started and has applied its imports.
 	Barrier barrier.Result `json:"barrier,omitzero"`
 	// Rules is what the application does by itself.
-	Rules []manager.RuleStatus `json:"rules,omitempty"`
+	Rules []status.RuleStatus `json:"rules,omitempty"`
 	// Alarms say why rules, jobs or probes do not do their work.
 	Alarms []string `json:"alarms,omitempty"`
 	// Faults are the active injected faults.

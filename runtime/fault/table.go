@@ -9,7 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/codec/phrase"
 	"github.com/roboconf/workbench/model/scalar"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // Table returns the table of faults.

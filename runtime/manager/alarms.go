@@ -11,9 +11,6 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
-// TestAlarm is a command without a file, and the kind of its Outside. It sends a message wherever alarms go.
-const TestAlarm = "@test-alarm"
-
 // Channels are the ways in which alarms reach users.
 var Channels = [...]command.Kind{command.Email, command.Webhook}
 
@@ -165,7 +162,7 @@ func (o *outbox) alarm() string { return "an alarm was not delivered: " + o.fail
 func (x *automation) lastingAlarms(probes []ProbeStatus) (list []string) {
 	for _, p := range probes {
 		if p.Alarm {
-			list = append(list, p.alarm())
+			list = append(list, probeAlarm(p))
 		}
 	}
 	for _, key := range sortedKeys(x.results) {

@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // alarmTester is a manager with started workers on one machine. It answers messages, and fires the timer of rules.
@@ -178,7 +179,7 @@ func TestValuesOfProbes(t *testing.T) {
 	d.checks("10", "20", "", "up")
 	p := d.view().Probes[0]
 	d.want("values", []any{*p.Numbers, p.Text, p.Notes()}, "[{2 15 10 20} up [fails at 1 of 4: no answer]]")
-	d.want("history", []any{len(p.History), manager.Figure(p.History[0].Mean)}, "[60 30]")
+	d.want("history", []any{len(p.History), status.Figure(p.History[0].Mean)}, "[60 30]")
 	d.want("stored", d.view().Stored().Probes[0].Notes(), "[no recent value]")
 
 	d.checks("1.7e308", "-1.7e308", "NaN")

@@ -3,7 +3,6 @@ package manager
 import (
 	"time"
 
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -73,13 +72,6 @@ type (
 // DropApplication is an effect: delete the broker objects of a deleted application.
 type DropApplication struct{ App string }
 
-// Recipe lists the files of one component by digest, without content (PL-10 to PL-14). The probe files of the
-// component are among them, under their own names (PL-12).
-type Recipe struct {
-	Component string
-	Files     []message.File
-}
-
 // Supply is an effect: an agent requests the content of files. For each file, its Chunks follow, or one Chunk with
 // Missing (MS-65).
 type Supply struct {
@@ -94,30 +86,6 @@ type Chunk struct {
 	App, Path string
 	Data      *message.BlobChunk
 }
-
-// More operations.
-type (
-	// SetRecipes replaces the recipe files of all components. Later requests refer to the new files; changed files
-	// are sent at once (PL-13, MG-62).
-	SetRecipes struct{ Recipes []Recipe }
-	// Describe changes the description of an application (MG-21).
-	Describe struct{ Description string }
-	// Recheck asks the targets again whether the machines of an application run, or all machines when App is "". It
-	// is used when a handler became available or the messaging changed (LC-112). Handler, when not "", limits it to
-	// one handler.
-	Recheck struct{ Handler string }
-	// Ping asks the agent of a machine to answer, or all agents that run when Path is "". Ponged follows, with the
-	// id of the operation if there is no Nonce.
-	Ping struct{ Path, Text, Nonce string }
-	// SetLogLevel changes the log level of agents.
-	SetLogLevel struct{ Path, Level, Logger string }
-	// GatherLogs requests the logs of agents. Logged follows.
-	GatherLogs struct {
-		Path     string
-		MaxBytes int64
-		Since    time.Time
-	}
-)
 
 // Restored is an event: a new process replayed the journal of an earlier one and continues. The manager repeats all
 // open requests and queries every machine (LC-112, LC-113). (*Manager).Restored makes it.
@@ -143,52 +111,6 @@ func JournalEvent(ev fsm.Event, effects []fsm.Effect) fsm.Event {
 	}
 	return ev
 }
-
-// What users ask of commands and rules.
-type (
-	// SetScripts replaces the commands, rules, jobs and probes of an application.
-	SetScripts struct{ Scripts []model.Script }
-	// RunCommand runs a command of the application. CommandEnded follows.
-	RunCommand struct {
-		Command string
-		By      string            // the user
-		Given   map[string]string // its parameters
-	}
-	// Raise reports an event as a probe would, so that users can try their rules.
-	Raise struct{ Event, Path, Value string }
-	// SetRule controls a rule, or all rules when Name is "". Freeze, Thaw, Hold and Release concern all rules.
-	SetRule struct {
-		Name string
-		Do   RuleControl
-	}
-)
-
-// SetLimits limits the machines that rules create, of all applications together (AU-30).
-type SetLimits struct {
-	Limited  bool `json:"limited,omitempty"`
-	Machines int  `json:"machines"`
-	// Lenient lets a run of a rule finish that began below the limit.
-	Lenient bool `json:"lenient,omitempty"`
-}
-
-// RuleControl is what a user does to a rule.
-type RuleControl uint8
-
-// The ways to control rules.
-const (
-	Accept   RuleControl = iota // it runs its commands
-	Observe                     // it only reports that it would run them; that is so for a new rule
-	Freeze                      // no rule runs
-	Thaw                        // they run again
-	Continue                    // the answer to a rule that asks whether it may continue
-	Hold                        // a push begins: no rule adds, removes or repairs instances
-	Release                     // it has ended
-)
-
-var controlNames = [...]string{"accept", "observe", "freeze", "thaw", "continue", "hold", "release"}
-
-// String returns the word of operations for a control.
-func (c RuleControl) String() string { return controlNames[c] }
 
 // CheckFile is the kind of an Outside that writes nothing, but fails if commands may not write its file.
 const CheckFile = "check-file"
@@ -246,35 +168,3 @@ type (
 		Partial        bool // some recipients got the message in spite of the error
 	}
 )
-
-func (SetLimits) op()      {}
-func (Raise) op()          {}
-func (SetScripts) op()     {}
-func (RunCommand) op()     {}
-func (SetRule) op()        {}
-func (Create) op()         {}
-func (Delete) op()         {}
-func (Request) op()        {}
-func (DeployAndStart) op() {}
-func (StopAll) op()        {}
-func (UndeployAll) op()    {}
-func (Add) op()            {}
-func (Remove) op()         {}
-func (Rename) op()         {}
-func (Replicate) op()      {}
-func (Resync) op()         {}
-func (SetGraph) op()       {}
-func (Bind) op()           {}
-func (Cancel) op()         {}
-func (LoadTemplate) op()   {}
-func (DeleteTemplate) op() {}
-func (SetTarget) op()      {}
-func (RemoveTarget) op()   {}
-func (Hint) op()           {}
-func (Associate) op()      {}
-func (SetRecipes) op()     {}
-func (Describe) op()       {}
-func (Recheck) op()        {}
-func (Ping) op()           {}
-func (SetLogLevel) op()    {}
-func (GatherLogs) op()     {}

@@ -123,7 +123,7 @@ func (c *coder) run(r *run) {
 	for _, s := range []*string{&r.id, &r.command, &r.by, &r.key, &r.asked, &r.job} {
 		c.Text(s)
 	}
-	codec.Small(c.Coder, &r.origin, len(originNames))
+	codec.Small(c.Coder, &r.origin, int(FromCommand)+1)
 	codec.Table(c.Coder, &r.given, c.Text)
 	c.Flags(&r.replace, &r.below, &r.urgent, &r.follows, &r.committed)
 	if c.Format >= 5 {
@@ -185,7 +185,7 @@ func (c *coder) operationOnRules(p *Op) {
 		*p = op
 	case SetRule:
 		c.Text(&op.Name)
-		codec.Small(c.Coder, &op.Do, len(controlNames))
+		codec.Small(c.Coder, &op.Do, int(Release)+1)
 		*p = op
 	case SetJob:
 		c.Text(&op.Name)

@@ -7,29 +7,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
-	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/status"
 )
-
-// Origin says who ran a command (AU-65).
-type Origin uint8
-
-// The origins of commands, with the numbers of the historical platform.
-const (
-	FromSchedule Origin = iota + 1
-	FromUser
-	FromRule
-	FromCommand
-)
-
-var originNames = [...]string{"", "schedule", "user", "rule", "command"}
-
-// String returns the name of an origin.
-func (o Origin) String() string { return originNames[o] }
 
 // maxDepth limits how deep commands can execute each other (AU-45).
 const maxDepth = 10
@@ -100,14 +83,6 @@ func (r *run) innermost() *run {
 		r = &r.inner[0]
 	}
 	return r
-}
-
-// Outcome is the result of one instruction.
-type Outcome struct {
-	Line    int
-	Text    string
-	Skipped bool   // a variable had no value
-	Error   string // "" when it was done
 }
 
 // start queues a command for a user.
@@ -206,20 +181,12 @@ func (p *scripts) orders(name string, c command.Context) (list, checks []order, 
 	if name == TestAlarm {
 		return []order{{kind: TestAlarm, line: 1, text: "send a test to the receivers of alarms"}}, nil, nil
 	}
-	f := p.commands[name]
-	if f == nil {
-		return nil, nil, fmt.Errorf("there is no command %s", name)
-	}
 	c.Commands, c.Scripts = p.names, p.commands
-	result := command.Run(f, c)
-	if len(result.Ungiven) > 0 {
-		return nil, nil, fmt.Errorf("a parameter is missing: add %s=VALUE", result.Ungiven[0])
+	result, err := status.Evaluate(name, c)
+	if err != nil {
+		return nil, nil, err
 	}
-	for _, p := range result.Problems {
-		if diag.Lookup(p.Code).Level == diag.Severe {
-			return nil, nil, fmt.Errorf("line %d: %s", lineOf(f, p.Place.Span.Start), p.Message(diag.English))
-		}
-	}
+	f := p.commands[name]
 	for _, in := range result.Instructions {
 		list = append(list, orderOf(f, in))
 	}
@@ -230,26 +197,10 @@ func (p *scripts) orders(name string, c command.Context) (list, checks []order, 
 	return list, checks, nil
 }
 
-// Preview returns the instructions that a command would execute, with the values of their variables. The Commands of the context
-// are ignored.
-func Preview(files []model.Script, name string, c command.Context) (list []Outcome, err error) {
-	orders, checks, err := parseScripts(files).orders(name, c)
-	for _, o := range checks {
-		if !command.Writable(o.file) {
-			return nil, fmt.Errorf("line %d: write %s: %w", o.line, o.file, command.ErrForbiddenFile)
-		}
-	}
-	for _, o := range orders {
-		list = append(list, Outcome{Line: o.line, Text: o.text, Skipped: o.skipped})
-	}
-	return list, err
-}
-
-func lineOf(f *command.File, offset int) int { return 1 + strings.Count(f.Text()[:offset], "\n") }
-
 func orderOf(f *command.File, in *command.Instruction) order {
 	o := order{
-		kind: in.Kind, line: lineOf(f, in.Line.Start), text: in.Text, skipped: in.Disabled, verb: in.Verb, path: in.Path.Text, under: in.Under.Text,
+		kind: in.Kind, line: status.LineOf(f, in.Line.Start), text: in.Text, skipped: in.Disabled,
+		verb: in.Verb, path: in.Path.Text, under: in.Under.Text,
 		target: in.Target.Text, status: in.Status.Text, component: in.Component.Text, name: in.Name.Text, file: in.File.Text,
 		content: in.Content.Text, command: in.Command.Text, given: in.Parameters(), lasts: in.For,
 	}

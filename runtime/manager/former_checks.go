@@ -11,11 +11,6 @@ import (
 // Before the barrier, importers confirmed by answering a dry run. This file only serves the replay of steps of format 12
 // or older, which must use the same ids for the same messages.
 
-// Confirm is an operation of format 12. It has no effect on a manager that runs.
-type Confirm struct{ Importers bool }
-
-func (Confirm) op() {}
-
 func (m *Manager) confirm(a *app, op Confirm) {
 	if m.settings.since(formatBarriers) {
 		return

@@ -9,22 +9,6 @@ import (
 	"github.com/roboconf/workbench/model/job"
 )
 
-// SetJob suspends or resumes a job, or all jobs when Name is "". Runs that it misses meanwhile are not caught up.
-type SetJob struct {
-	Name    string // of the job, or of its file
-	Suspend bool
-}
-
-func (SetJob) op() {}
-
-// Verb returns the word of operations for it.
-func (op SetJob) Verb() string {
-	if op.Suspend {
-		return "suspend"
-	}
-	return "resume"
-}
-
 func (m *Manager) setJob(a *app, op SetJob) error {
 	var suspended, names []string
 	found := op.Name == ""

@@ -382,9 +382,6 @@ func (m *Manager) check() {
 	m.endStrays()
 }
 
-// Returning is how long an agent may need to reconnect after the broker was away. Its retries are up to 36 s apart.
-const Returning = 40 * time.Second
-
 // allowReconnect gives every agent the time to reconnect after the broker was away. The next heartbeat ends this
 // extra time.
 func (m *Manager) allowReconnect() {

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // Config holds the settings of a manager.
@@ -386,7 +387,7 @@ func (m *Manager) operate(d Do) []error {
 		if i := m.damageOf(d.App); i >= 0 {
 			return one(m.operateDamaged(i, d.Op))
 		}
-		return []error{fmt.Errorf("%s: there is no application %q; create it first", words(d.Op), d.App)}
+		return []error{fmt.Errorf("%s: there is no application %q; create it first", operation.Name(d.Op), d.App)}
 	}
 	m.noteOperation(a, d)
 	switch op := d.Op.(type) {
@@ -419,7 +420,7 @@ func (m *Manager) operate(d Do) []error {
 	case PromoteRollout:
 		return one(m.promote(a))
 	case StartAlone, Weigh, Watch:
-		return one(fmt.Errorf("%s: it can only be a step of a rollout", words(op)))
+		return one(fmt.Errorf("%s: it can only be a step of a rollout", operation.Name(op)))
 	}
 	return m.operateRare(a, d.Op)
 }
@@ -511,8 +512,5 @@ func one(err error) []error {
 	}
 	return []error{err}
 }
-
-// words returns the name of an operation for an error message.
-func words(op Op) string { return strings.TrimPrefix(fmt.Sprintf("%T", op), "manager.") }
 
 var _ fsm.StateMachine = (*Manager)(nil)

@@ -2,28 +2,10 @@ package manager
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
-
-// Operations of a switch to another broker (MS-90). The caller checks the new broker and closes the old one.
-type (
-	// MoveAgent tells the agent of a machine to use another broker. Finished follows when the agent has answered. The
-	// caller adds the connection settings, because they contain secrets, which the journal must not contain. It is
-	// refused if the machine has no running agent.
-	MoveAgent struct {
-		Path, Kind string
-		Deadline   time.Time
-	}
-	// LoseAgent reports that an agent did not connect to the new broker before the deadline. Its machine is in
-	// PROBLEM because of "messaging" until a heartbeat arrives.
-	LoseAgent struct{ Path string }
-)
-
-func (MoveAgent) op() {}
-func (LoseAgent) op() {}
 
 // moveAgent sends the settings of another broker to an agent.
 func (m *Manager) moveAgent(a *app, op MoveAgent) error {

@@ -1,55 +1,13 @@
 package manager
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/rule"
-)
-
-// ProbeStatus is what one check measures at the started instances of a component. Old results do not count.
-type ProbeStatus struct {
-	Component string `json:"component"`
-	Event     string `json:"event,omitempty"` // missing for a check that only measures
-	Quantity  string `json:"quantity,omitempty"`
-
-	Instances int       `json:"instances"`         // how many have a recent result, good or failed
-	Holding   int       `json:"holding,omitempty"` // at how many of them the event holds
-	At        time.Time `json:"at,omitzero"`       // of the newest result
-	Numbers   *Numbers  `json:"numbers,omitempty"` // missing if no result is a number
-	Text      string    `json:"text,omitempty"`    // a result that is no number
-
-	Failing  int    `json:"failing,omitempty"`  // at how many instances the check fails
-	FailedAt string `json:"failedAt,omitempty"` // the one at which it has failed longest
-	Failure  string `json:"failure,omitempty"`  // why
-	Alarm    bool   `json:"alarm,omitempty"`    // that has lasted long enough for an alarm
-
-	// History has the mean of each half minute of the last 30 minutes, the oldest first. Those without values are
-	// missing.
-	History []Point `json:"history,omitempty"`
-}
-
-// Numbers are the current values of the instances that have one.
-type Numbers struct {
-	Count int     `json:"count"`
-	Mean  float64 `json:"mean"`
-	Min   float64 `json:"min"`
-	Max   float64 `json:"max"`
-}
-
-// Point is the mean of the results of a check in the half minute from a time on.
-type Point struct {
-	At   time.Time `json:"at"`
-	Mean float64   `json:"mean"`
-}
-
-// The length of a Point, and of the History of a check.
-const (
-	HistoryStep = 30 * time.Second
-	HistorySpan = 30 * time.Minute
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 const (
@@ -137,10 +95,10 @@ func (m *Manager) track(a *app, s *sample) {
 		p := c.status()
 		p.FailedAt, p.Failure = s.Path, oneLine(s.Failure)
 		if m.now.After(t.alarmed) {
-			m.do(Alarm{App: a.name, Text: p.alarm(), instance: s.Path})
+			m.do(Alarm{App: a.name, Text: probeAlarm(p), instance: s.Path})
 		}
 		t.alarmed = s.expires().Add(probeRecovery)
-		m.raiseWith(a, s.Path, rule.ProbeFailed, p.alarm(), p.Name())
+		m.raiseWith(a, s.Path, rule.ProbeFailed, probeAlarm(p), p.Name())
 	}
 	if a.auto.trends == nil {
 		a.auto.trends = map[string]trend{}
@@ -153,11 +111,8 @@ func (t *trend) add(v float64, now time.Time) {
 		t.past, t.open, t.count = t.points(now), Point{At: at}, 0
 	}
 	t.count++
-	t.open.Mean = meanWith(t.open.Mean, v, t.count)
+	t.open.Mean = status.MeanWith(t.open.Mean, v, t.count)
 }
-
-// meanWith returns a mean after its nth value. It divides first, because JSON has no form for an overflow.
-func meanWith(mean, v float64, n int) float64 { return mean + (v/float64(n) - mean/float64(n)) }
 
 // points returns a copy of the points within HistorySpan.
 func (t *trend) points(now time.Time) []Point {
@@ -191,15 +146,15 @@ func (a *app) probeStatuses(now time.Time) (list []ProbeStatus) {
 				continue
 			}
 			if k := files.checkOf(n.decl.Component, s); k >= 0 {
-				list[k].add(s, &failing[k])
+				countSample(&list[k], s, &failing[k])
 			}
 		}
 	}
 	return list
 }
 
-// add counts a sample. failing is since when the check fails at FailedAt.
-func (p *ProbeStatus) add(s *sample, failing *time.Time) {
+// countSample counts a sample. failing is since when the check fails at FailedAt.
+func countSample(p *ProbeStatus, s *sample, failing *time.Time) {
 	if p.Instances++; s.at.After(p.At) {
 		p.At = s.at
 	}
@@ -215,19 +170,16 @@ func (p *ProbeStatus) add(s *sample, failing *time.Time) {
 	}
 	switch v, ok := s.number(); {
 	case ok && p.Numbers == nil:
-		p.Numbers = &Numbers{1, v, v, v}
+		p.Numbers = &Numbers{Count: 1, Mean: v, Min: v, Max: v}
 	case ok:
 		n := p.Numbers
-		*n = Numbers{n.Count + 1, meanWith(n.Mean, v, n.Count+1), min(n.Min, v), max(n.Max, v)}
+		*n = Numbers{Count: n.Count + 1, Mean: status.MeanWith(n.Mean, v, n.Count+1), Min: min(n.Min, v), Max: max(n.Max, v)}
 	case p.Text == "" || s.Holds && p.Holding == 1:
 		p.Text = oneLine(s.Value)
 	}
 }
 
-// Name returns the name that the check has in its file.
-func (p ProbeStatus) Name() string { return cmp.Or(p.Event, p.Quantity) }
-
-func (p ProbeStatus) alarm() string {
+func probeAlarm(p ProbeStatus) string {
 	where := p.FailedAt
 	if p.Failing > 1 {
 		where = fmt.Sprintf("%d instances, such as %s", p.Failing, where)

@@ -9,12 +9,6 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// ResetAgent is an operation: the agent of a machine that is being undeployed stops and undeploys its instances,
-// children first (LC-106). The caller of the target requests it where the host outlives the machine (LC-82).
-type ResetAgent struct{ Path string }
-
-func (ResetAgent) op() {}
-
 // ErrSilentAgent refuses a ResetAgent for a machine that was in PROBLEM.
 var ErrSilentAgent = errors.New("its agent does not answer")
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // stray is a machine that is no longer wanted but is being created, or exists. It is terminated as soon as the target
@@ -212,7 +213,7 @@ func (m *memory) damageOf(name string) int {
 func (m *Manager) operateDamaged(i int, op Op) error {
 	d := m.damaged[i]
 	if _, ok := op.(Delete); !ok {
-		return fmt.Errorf("%s: %s is damaged (%s); its data are kept as they are; repair them, or delete it", words(op), d.app, d.reason)
+		return fmt.Errorf("%s: %s is damaged (%s); its data are kept as they are; repair them, or delete it", operation.Name(op), d.app, d.reason)
 	}
 	m.damaged = slices.Delete(slices.Clone(m.damaged), i, i+1)
 	m.do(AppChanged{App: d.app, Kind: Deleted, ID: m.corr})

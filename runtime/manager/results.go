@@ -12,25 +12,6 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Result is how the last command of a rule or a job ended.
-type Result struct {
-	Command string    `json:"command"`
-	At      time.Time `json:"at"`
-	Ending  Ending    `json:"ending"`
-	Reason  string    `json:"reason,omitempty"` // why it failed or was skipped
-}
-
-// Ending is the kind of a Result.
-type Ending string
-
-// The ways in which a command ends.
-const (
-	CommandDone      Ending = "done"
-	CommandFailed    Ending = "failed"
-	CommandSkipped   Ending = "skipped"
-	CommandCancelled Ending = "cancelled"
-)
-
 // remindAfter is the shortest time between two alarms about a command that keeps failing.
 const remindAfter = time.Hour
 

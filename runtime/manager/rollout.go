@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // execution is the state of the last rollout of an application. What comes next follows from it and from the states of the
@@ -103,7 +104,7 @@ func checkSteps(steps []RolloutStep) error {
 		case nil, Describe, Request, Remove, Rename, SetValues, SetGraph, SetRecipes, SetScripts, Upgrade, Add,
 			DeployAndStart, Restart, Reload, StartAlone, Weigh, Watch:
 		default:
-			return fmt.Errorf("step %d: %s cannot be part of a rollout", k+1, words(step.Op))
+			return fmt.Errorf("step %d: %s cannot be part of a rollout", k+1, operation.Name(step.Op))
 		}
 		if slices.ContainsFunc(step.After, func(n int) bool { return n < 1 || n > k }) {
 			return fmt.Errorf("step %d: it can only wait for earlier steps", k+1)

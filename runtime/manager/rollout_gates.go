@@ -18,7 +18,7 @@ import (
 // A gate passes when its time is over and the agents confirm that their checks ran. Silence alone proves nothing, so a
 // gate without data pauses the rollout.
 
-func (w Watch) subject() rollout.Subject { return rollout.Subject{Age: rollout.New, Type: w.Type} }
+func gateSubject(w Watch) rollout.Subject { return rollout.Subject{Age: rollout.New, Type: w.Type} }
 
 // gate returns the open Watch; nil for none. It is the only open step then.
 func (r *execution) gate() (*openStep, Watch) {
@@ -46,7 +46,7 @@ func (m *Manager) progressOfWatch(a *app, o *openStep, op Watch) progress {
 	if op.For == 0 {
 		return progress{waits: op.Stage + ": waits for promote"}
 	}
-	list := a.selected(op.subject())
+	list := a.selected(gateSubject(op))
 	for _, i := range list {
 		if n := &a.nodes[i]; n.failure != nil && n.state != lifecycle.DeployedStarted && a.reachable(n.host) {
 			return progress{failure: n.path + ": " + n.failure.String()}
@@ -75,7 +75,7 @@ func (m *Manager) progressOfWatch(a *app, o *openStep, op Watch) progress {
 // queryProbes asks for the checks of a gate. It returns why some cannot be asked for; "" if all can.
 func (m *Manager) queryProbes(a *app, o *openStep, op Watch, watched []int32) (missing string) {
 	if !slices.ContainsFunc(watched, func(i int32) bool { return a.nodes[i].state == lifecycle.DeployedStarted }) {
-		return "no " + op.subject().String() + " is started"
+		return "no " + gateSubject(op).String() + " is started"
 	}
 	for _, event := range op.Events {
 		before := len(o.checks)
@@ -151,7 +151,7 @@ func (a *app) condemns(o *openStep) bool {
 			continue
 		}
 		for _, step := range r.steps[r.next:] {
-			if op, is := step.Op.(Watch); is && op.For > 0 && a.selects(op.subject(), i) {
+			if op, is := step.Op.(Watch); is && op.For > 0 && a.selects(gateSubject(op), i) {
 				return true
 			}
 		}

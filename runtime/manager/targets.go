@@ -53,8 +53,8 @@ func checkTarget(t Target) error {
 	return nil
 }
 
-// kept returns the definition as it is stored: without its id (TG-6), with its own map.
-func (t Target) kept() *Target {
+// keptTarget returns the definition as it is stored: without its id (TG-6), with its own map.
+func keptTarget(t Target) *Target {
 	t.Properties = maps.Clone(t.Properties)
 	delete(t.Properties, "id")
 	return &t
@@ -84,7 +84,7 @@ func (m *Manager) define(t Target) {
 	if m.targets[t.ID] != nil {
 		turn = Edited
 	}
-	m.targets[t.ID] = t.kept()
+	m.targets[t.ID] = keptTarget(t)
 	m.do(TargetChanged{Target: t.ID, Kind: turn, ID: m.corr})
 }
 
@@ -382,3 +382,6 @@ func (m *Manager) MachineOf(name, path string) (Machine, bool) {
 	}
 	return a.machine(a.nodes[i].host), true
 }
+
+// Association says which target an element uses.
+type Association struct{ Element, Target string }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-
-	"github.com/roboconf/workbench/model"
 )
 
 // loadTemplate registers a template completely or not at all (MG-10, MG-11, TG-4). Versions of one template share
@@ -106,15 +104,6 @@ func (m *Manager) MadeFrom(id TemplateID) []string {
 		}
 	}
 	return list
-}
-
-// Summary describes an application as a whole.
-type Summary struct {
-	Name, Description string
-	Template          TemplateID
-	ExportsPrefix     string
-	Exports           []model.Export      // what other applications see under that prefix; must not be changed
-	Bindings          map[string][]string // external prefix to applications; must not be changed
 }
 
 // Summary describes an application; false when it does not exist.

@@ -8,15 +8,6 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Unreachable says that the agent of a machine sends no heartbeats. The software on the machine may still run.
-type Unreachable struct {
-	Machine   string // path
-	Since     time.Time
-	Why       string // "its agent missed 3 heartbeats"
-	Withdrawn bool   // the exports of the instance were withdrawn from importers
-	Restarts  bool   `json:",omitempty"` // see Config
-}
-
 // messageReceived records a message of an agent that is no heartbeat, which also proves that the agent runs. If the
 // message waited longer than the interval of the checks, heartbeats have expired in the same queue. The next check
 // then counts no missed heartbeats.

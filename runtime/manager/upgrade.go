@@ -7,12 +7,6 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Upgrade is an operation: it assigns an application to another version of its template (MG-16). It is the last step
-// of a plan, after the types, recipes and instances are those of that version.
-type Upgrade struct{ Template TemplateID }
-
-func (Upgrade) op() {}
-
 // upgrade assigns an application to another version of its template (MG-16).
 func (m *Manager) upgrade(a *app, id TemplateID) error {
 	next := m.templates[id]

@@ -9,29 +9,6 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Operations that bring other values to instances (LC-63).
-type (
-	// SetValues replaces the values that an instance overrides. If it is started, it keeps the former ones until it
-	// stops. Random ports that lose their value are drawn by the next SetGraph.
-	SetValues struct {
-		Path      string
-		Overrides []model.Override
-		// Data replaces the data of the instance too, if WithData is set.
-		Data     map[string]string
-		WithData bool
-	}
-	// Restart stops an instance and the software on it, children first, then starts them again. It leaves out those
-	// that a user has stopped. Those that keep their version are upgraded in between. Status.Restarting is set until their
-	// agent has answered.
-	Restart struct{ Path string }
-	// Reload brings changed templates and synced files to a started instance that keeps its version, without a stop.
-	Reload struct{ Path string }
-)
-
-func (SetValues) op() {}
-func (Restart) op()   {}
-func (Reload) op()    {}
-
 // running reports whether an instance in this state has got its values.
 func running(s lifecycle.State) bool {
 	return s == lifecycle.Starting || s == lifecycle.DeployedStarted

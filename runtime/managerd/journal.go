@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // journal stores the state of the state machine. Each step that saves is stored before its effects are executed.
@@ -251,7 +252,7 @@ func operationWords(op manager.Op) string {
 	case manager.Associate:
 		return "associate " + op.Element + " with " + op.Target
 	}
-	return fmt.Sprintf("%T", op)[len("manager."):]
+	return operation.Name(op)
 }
 
 // Peek returns the applications stored in a folder while no manager runs there. It changes nothing.

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // automation shows alarms, rules, probes, jobs and the commands that run.
@@ -93,7 +94,7 @@ func (p presenter) probe(s manager.ProbeStatus) api.Card {
 		card.Badges = []api.Badge{p.badge(api.ToneWaiting, "the event holds")}
 	}
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
-		text := fmt.Sprintf("mean of %d, min %s, max %s", n.Count, manager.Figure(n.Min), manager.Figure(n.Max))
+		text := fmt.Sprintf("mean of %d, min %s, max %s", n.Count, status.Figure(n.Min), status.Figure(n.Max))
 		card.Lines = append(card.Lines, p.Say(text))
 	}
 	if len(s.History) > 0 {

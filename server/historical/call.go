@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // The limits of bodies, in bytes.

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
 	"github.com/roboconf/workbench/runtime/managerd/store"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 const (

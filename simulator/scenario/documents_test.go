@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // docs/reference/operations.md has the tables that lines are read with. make generate writes it again.

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // Story is a scenario: the steps of a run, in order.

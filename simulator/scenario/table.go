@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/phrase"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // others returns the steps that are neither an operation nor a fault.

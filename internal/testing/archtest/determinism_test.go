@@ -52,7 +52,7 @@ var deterministic = []string{
 	"runtime/fsm",
 	"runtime/lifecycle",
 	"runtime/manager",
-	"runtime/manager/operation",
+	"runtime/operation",
 	"runtime/barrier",
 	"runtime/manager/reaction",
 	"runtime/manager/schedule",

@@ -13,7 +13,7 @@ const (
 		runtime/barrier model/properties model/rollout model/bind github.com/netresearch/go-cron `
 	machines = scripts + `
 		runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager
-		runtime/explain internal/codec/phrase runtime/manager/operation `
+		runtime/explain internal/codec/phrase runtime/operation `
 	world = language + machines + `
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
 		simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/plan/... `
@@ -55,7 +55,7 @@ const (
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4 `
 	apiTypes = scripts + settings + `
 		model/bind internal/codec/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
-		runtime/platform/price runtime/api runtime/api/feed internal/codec/phrase runtime/manager/operation runtime/plan/...
+		runtime/platform/price runtime/api runtime/api/feed internal/codec/phrase runtime/operation runtime/plan/...
 		internal/trust internal/sys/atomicfile `
 	platformTypes = language + machines + apiTypes + sourceParts + `
 		internal/codec/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
@@ -333,7 +333,7 @@ var mayReach = []importRule{
 	{"runtime/lifecycle", pure, ""},
 	{"runtime/manager", pure, scripts + `
 		model model/bind runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm`},
-	{"runtime/manager/operation", "it reads and writes operations as text, without executing them", scripts + `
+	{"runtime/operation", "it reads and writes operations as text, without executing them", scripts + `
 		model model/bind runtime/lifecycle internal/codec/jsoncodec internal/codec/phrase runtime/message runtime/fsm
 		runtime/manager`},
 	{"runtime/barrier", "it knows versions and states; the manager knows the model, and asks", `

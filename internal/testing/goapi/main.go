@@ -31,6 +31,9 @@ var offered = []string{
 	"runtime/broker", "runtime/bus", "runtime/lifecycle", "runtime/message", "runtime/plugin", "runtime/target",
 }
 
+// aliasing is a package that is not offered, but keeps aliases of types that offered packages mention.
+const aliasing = module + "runtime/manager"
+
 func main() {
 	dir := "."
 	if len(os.Args) > 1 {
@@ -74,7 +77,7 @@ func load(dir string, patterns []string) ([]*types.Package, error) {
 			return nil, err
 		}
 		files[p.ImportPath] = p.Export
-		if !p.DepOnly {
+		if !p.DepOnly || p.ImportPath == aliasing {
 			matched = append(matched, p.ImportPath)
 		}
 	}
@@ -105,11 +108,11 @@ type listing struct {
 func exports(packages []*types.Package) []string {
 	l := &listing{whole: map[*types.Package]bool{}, used: map[*types.TypeName]bool{}}
 	for _, p := range packages {
-		l.whole[p] = true
+		l.whole[p] = p.Path() != aliasing
 	}
 	for _, p := range packages {
 		for _, name := range p.Scope().Names() {
-			if token.IsExported(name) {
+			if l.whole[p] && token.IsExported(name) {
 				l.object(p.Scope().Lookup(name))
 			}
 		}
@@ -120,8 +123,26 @@ func exports(packages []*types.Package) []string {
 		l.object(t)
 		l.valuesOf(t)
 	}
+	for _, p := range packages {
+		if !l.whole[p] {
+			l.aliases(p)
+		}
+	}
 	slices.Sort(l.lines)
 	return l.lines
+}
+
+// aliases lists the aliases that a package has for used types.
+func (l *listing) aliases(p *types.Package) {
+	for _, name := range p.Scope().Names() {
+		o, is := p.Scope().Lookup(name).(*types.TypeName)
+		if !is || !o.Exported() || !o.IsAlias() {
+			continue
+		}
+		if named, is := types.Unalias(o.Type()).(*types.Named); is && l.used[named.Obj()] {
+			l.typeName(o)
+		}
+	}
 }
 
 func (l *listing) add(in *types.Package, format string, args ...any) {

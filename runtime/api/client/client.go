@@ -13,7 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // Client asks about one application.
@@ -93,7 +93,7 @@ func (c *Client) Status(ctx context.Context) (api.Status, error) {
 }
 
 // Operate sends an operation to the manager.
-func (c *Client) Operate(ctx context.Context, op manager.Op) error {
+func (c *Client) Operate(ctx context.Context, op operation.Op) error {
 	q, err := api.RequestFor(op)
 	if err != nil {
 		return err

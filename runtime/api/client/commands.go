@@ -10,20 +10,21 @@ import (
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // ErrCommandFailed is the error of RunCommand if an instruction failed.
 var ErrCommandFailed = errors.New("the command failed")
 
 // PreviewCommand returns the instructions that a command would execute in a deployment now.
-func (c *Client) PreviewCommand(ctx context.Context, name string, given map[string]string) ([]manager.Outcome, error) {
+func (c *Client) PreviewCommand(ctx context.Context, name string, given map[string]string) ([]status.Outcome, error) {
 	v, err := c.View(ctx)
 	if err != nil {
 		return nil, err
 	}
 	app := v.App
-	return manager.Preview(app.Automation.Scripts, name, command.Context{
+	return status.Preview(app.Automation.Scripts, name, command.Context{
 		Graph: app.Graph, Instances: command.Of(app.Instances), Given: given, Now: time.Now(),
 	})
 }
@@ -37,7 +38,7 @@ type CommandRun struct {
 }
 
 // RunCommand runs a command of a deployment and waits for the end of its instructions.
-func (c *Client) RunCommand(ctx context.Context, op manager.RunCommand) (run CommandRun, err error) {
+func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run CommandRun, err error) {
 	st, err := c.Status(ctx)
 	if err != nil {
 		return run, err
@@ -46,7 +47,7 @@ func (c *Client) RunCommand(ctx context.Context, op manager.RunCommand) (run Com
 		return run, err
 	}
 	err = c.Events(ctx, api.EventQuery{Since: st.Revision, Each: true}, func(e feed.Event) error {
-		if e.What == feed.Executed && strings.HasPrefix(e.Text, "command "+op.Command+", run by "+manager.FromUser.String()) {
+		if e.What == feed.Executed && strings.HasPrefix(e.Text, "command "+op.Command+", run by "+status.FromUser.String()) {
 			run.ID = e.Op
 			return errEnough
 		}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // errEnough ends a response that the client has no more use for.
@@ -47,7 +47,7 @@ func (c *Client) View(ctx context.Context) (view api.View, err error) {
 
 const (
 	// agentTimeout is the time in which agents connect again, with a margin.
-	agentTimeout = manager.Returning + 3*time.Second
+	agentTimeout = status.Returning + 3*time.Second
 	// hintAfter is how long a user waits before the reason is reported.
 	hintAfter = 1500 * time.Millisecond
 )
@@ -60,12 +60,12 @@ func (c *Client) AwaitAgents(ctx context.Context, progress func(string)) error {
 	var hint *time.Timer
 	hinted := make(chan struct{})
 	err := c.Watch(within, func(v api.View) error {
-		if !slices.ContainsFunc(v.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
+		if !slices.ContainsFunc(v.App.Statuses, func(st status.Status) bool { return st.Unknown }) {
 			return errEnough
 		}
 		if hint == nil {
 			text := fmt.Sprintf("waiting for the agents of %s; they connect within %s",
-				strings.Join(v.App.SilentMachines(), ", "), manager.Returning)
+				strings.Join(v.App.SilentMachines(), ", "), status.Returning)
 			hint = time.AfterFunc(hintAfter, func() {
 				defer close(hinted)
 				progress(text)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
 )
@@ -36,7 +37,7 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 	}
 	notes := s.Notes()
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
-		least, most := manager.Figure(n.Min), manager.Figure(n.Max)
+		least, most := status.Figure(n.Min), status.Figure(n.Max)
 		notes = append(notes, fmt.Sprintf("mean of %d, min %s, max %s", n.Count, least, most))
 	}
 	if s.Instances > 0 {
@@ -78,7 +79,7 @@ func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeSt
 	title := t.Say(fmt.Sprintf("mean of the last %d min", span/time.Minute))
 	g.Put(3, y, strings.TrimSpace(s.Component+" "+s.Quantity)+t.Colon()+title, t.Style(theme.Muted))
 	lines, low, high := widget.Chart(t.Glyphs(), means, min(h-y-1, highestChart))
-	marks := map[int]string{0: manager.Figure(high), len(lines) - 1: manager.Figure(low)}
+	marks := map[int]string{0: status.Figure(high), len(lines) - 1: status.Figure(low)}
 	for i, line := range lines {
 		g.Put(3, y+1+i, line, t.Style(theme.Good))
 		g.Put(3+len(means), y+1+i, t.Glyphs().V+marks[i], t.Style(theme.Muted))

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fault"
-	"github.com/roboconf/workbench/runtime/manager/operation"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"

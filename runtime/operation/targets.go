@@ -1,4 +1,4 @@
-package manager
+package operation
 
 // TemplateID identifies a template (MG-10).
 type TemplateID struct{ Name, Version string }
@@ -72,5 +72,9 @@ type (
 	}
 )
 
-// Association says which target an element uses.
-type Association struct{ Element, Target string }
+func (LoadTemplate) op()   {}
+func (DeleteTemplate) op() {}
+func (SetTarget) op()      {}
+func (RemoveTarget) op()   {}
+func (Hint) op()           {}
+func (Associate) op()      {}

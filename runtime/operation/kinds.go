@@ -10,7 +10,6 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // Kinds are the kinds of arguments in operations, faults and scenarios.
@@ -23,14 +22,14 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 	"templateid": {
 		Placeholder: "TEMPLATE", Expected: "a template is needed here, like Shop - 1.0", Blanks: true,
 		Read: func(v reflect.Value, text string) bool {
-			id := manager.TemplateID{Name: text}
+			id := TemplateID{Name: text}
 			if i := strings.LastIndex(text, " - "); i > 0 {
-				id = manager.TemplateID{Name: text[:i], Version: text[i+3:]}
+				id = TemplateID{Name: text[:i], Version: text[i+3:]}
 			}
 			v.Set(reflect.ValueOf(id))
 			return true
 		},
-		Write: func(v reflect.Value) string { return v.Interface().(manager.TemplateID).String() },
+		Write: func(v reflect.Value) string { return v.Interface().(TemplateID).String() },
 	},
 	"names": {
 		Placeholder: "NAME, NAME", Expected: "names of applications are needed here, separated by commas", Blanks: true,
@@ -68,14 +67,14 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 			return v.String()
 		},
 	},
-	"instance": phrase.Several("PATH as COMPONENT", "write PATH as COMPONENT, like /vm/tomcat as Tomcat", true, readInstance, func(op manager.Add) string {
+	"instance": phrase.Several("PATH as COMPONENT", "write PATH as COMPONENT, like /vm/tomcat as Tomcat", true, readInstance, func(op Add) string {
 		if i := op.Instance; len(i.Children)+len(i.Overrides)+len(i.Data)+len(i.Channels) > 0 {
 			return ""
 		}
 		return writeInstance(op)
 	}),
 	"contents": phrase.Several("INSTANCE", "", true, nil, writeInstance),
-	"target":   phrase.Several("TARGET", "", false, nil, func(op manager.SetTarget) string { return op.ID }),
+	"target":   phrase.Several("TARGET", "", false, nil, func(op SetTarget) string { return op.ID }),
 })
 
 // writeParameters returns the text of parameters; "" if it would be read as other ones.
@@ -91,11 +90,11 @@ func writeParameters(given map[string]string) string {
 	return text
 }
 
-func writeInstance(op manager.Add) string {
+func writeInstance(op Add) string {
 	return op.Parent + "/" + op.Instance.Name + " as " + op.Instance.Component
 }
 
-func readInstance(op *manager.Add, text string) bool {
+func readInstance(op *Add, text string) bool {
 	path, component := text, ""
 	if i := strings.LastIndex(text, " as "); i >= 0 {
 		path, component = strings.TrimSpace(text[:i]), strings.TrimSpace(text[i+4:])
@@ -104,7 +103,7 @@ func readInstance(op *manager.Add, text string) bool {
 	if component == "" || i < 0 || i == len(path)-1 || path[0] != '/' || strings.Contains(path, "//") {
 		return false
 	}
-	*op = manager.Add{Parent: path[:i], Instance: &model.Instance{Name: path[i+1:], Component: component}}
+	*op = Add{Parent: path[:i], Instance: &model.Instance{Name: path[i+1:], Component: component}}
 	return true
 }
 

@@ -1,0 +1,150 @@
+package operation
+
+import (
+	"time"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// Op is an operation.
+type Op interface{ op() }
+
+// The operations.
+type (
+	// Create makes an application from a template. It copies the instances, and the associations of the template if
+	// LoadTemplate registered it (MG-20, TG-13). Recipes are the files of the template.
+	Create struct {
+		Template    *model.Application
+		Description string // that of the template when ""
+		Recipes     []Recipe
+	}
+	// Delete removes an application of which nothing is deployed.
+	Delete struct{}
+	// Request requests a state of one instance (LC-2).
+	Request struct {
+		Path  string
+		State lifecycle.State
+	}
+	// DeployAndStart requests DEPLOYED_STARTED for Path and everything below it, or for all instances when Path is ""
+	// (LC-65).
+	DeployAndStart struct{ Path string }
+	// StopAll stops everything but machines. Instances that import stop before those that they import from.
+	StopAll struct{ Path string }
+	// UndeployAll undeploys Path, or every root, in the same order. With Software the machines stay and only the
+	// software on them is undeployed. With Now nothing is drained, and machines are terminated without stopping their
+	// software, because that is done already or their agents are gone.
+	UndeployAll struct {
+		Path     string
+		Software bool
+		Now      bool
+	}
+	// Add inserts an instance with its children below Parent ("" for a root).
+	Add struct {
+		Parent   string
+		Instance *model.Instance
+		SurgeOf  string // for a temporary root: the path of the one that it copies, whose target it gets
+	}
+	// Remove deletes an instance. With Deferred the deletion waits until nothing of it is deployed.
+	Remove struct {
+		Path     string
+		Deferred bool
+	}
+	// Rename changes the name of an instance whose machine is not deployed.
+	Rename struct{ Path, Name string }
+	// Replicate copies a root instance.
+	Replicate struct{ Path, Name string }
+	// Resync asks every agent to publish its exports again (LC-107).
+	Resync struct{}
+	// SetGraph replaces the graph of an application after its files changed. Started instances keep their values
+	// until they stop (LC-63).
+	SetGraph struct{ Graph *model.Graph }
+	// Bind sets the applications whose exports have an external prefix; none removes the binding (MS-31).
+	Bind struct {
+		Prefix string
+		Apps   []string
+	}
+	// Cancel cancels what an earlier Do requested: waiting messages are dropped, a running recipe is killed (LC-132,
+	// MG-62). Path, when not "", limits it to one instance.
+	Cancel struct{ ID, Path string }
+)
+
+// Operations that bring other values to instances (LC-63).
+type (
+	// SetValues replaces the values that an instance overrides. If it is started, it keeps the former ones until it
+	// stops. Random ports that lose their value are drawn by the next SetGraph.
+	SetValues struct {
+		Path      string
+		Overrides []model.Override
+		// Data replaces the data of the instance too, if WithData is set.
+		Data     map[string]string
+		WithData bool
+	}
+	// Restart stops an instance and the software on it, children first, then starts them again. It leaves out those
+	// that a user has stopped. Those that keep their version are upgraded in between. Status.Restarting is set until their
+	// agent has answered.
+	Restart struct{ Path string }
+	// Reload brings changed templates and synced files to a started instance that keeps its version, without a stop.
+	Reload struct{ Path string }
+)
+
+// Upgrade is an operation: it assigns an application to another version of its template (MG-16). It is the last step
+// of a plan, after the types, recipes and instances are those of that version.
+type Upgrade struct{ Template TemplateID }
+
+// Recipe lists the files of one component by digest, without content (PL-10 to PL-14). The probe files of the
+// component are among them, under their own names (PL-12).
+type Recipe struct {
+	Component string
+	Files     []message.File
+}
+
+// More operations.
+type (
+	// SetRecipes replaces the recipe files of all components. Later requests refer to the new files; changed files
+	// are sent at once (PL-13, MG-62).
+	SetRecipes struct{ Recipes []Recipe }
+	// Describe changes the description of an application (MG-21).
+	Describe struct{ Description string }
+	// Recheck asks the targets again whether the machines of an application run, or all machines when App is "". It
+	// is used when a handler became available or the messaging changed (LC-112). Handler, when not "", limits it to
+	// one handler.
+	Recheck struct{ Handler string }
+	// Ping asks the agent of a machine to answer, or all agents that run when Path is "". Ponged follows, with the
+	// id of the operation if there is no Nonce.
+	Ping struct{ Path, Text, Nonce string }
+	// SetLogLevel changes the log level of agents.
+	SetLogLevel struct{ Path, Level, Logger string }
+	// GatherLogs requests the logs of agents. Logged follows.
+	GatherLogs struct {
+		Path     string
+		MaxBytes int64
+		Since    time.Time
+	}
+)
+
+func (Upgrade) op()        {}
+func (Create) op()         {}
+func (Delete) op()         {}
+func (Request) op()        {}
+func (DeployAndStart) op() {}
+func (StopAll) op()        {}
+func (UndeployAll) op()    {}
+func (Add) op()            {}
+func (Remove) op()         {}
+func (Rename) op()         {}
+func (Replicate) op()      {}
+func (Resync) op()         {}
+func (SetGraph) op()       {}
+func (Bind) op()           {}
+func (Cancel) op()         {}
+func (SetValues) op()      {}
+func (Restart) op()        {}
+func (Reload) op()         {}
+func (SetRecipes) op()     {}
+func (Describe) op()       {}
+func (Recheck) op()        {}
+func (Ping) op()           {}
+func (SetLogLevel) op()    {}
+func (GatherLogs) op()     {}
