@@ -37,6 +37,9 @@ func (c *coder) operationOnRollouts(p *Op) {
 		c.Text(&op.Stage)
 		codec.Number(c.Coder, &op.For)
 		c.Texts(&op.Events)
+		if c.Format >= 15 {
+			c.Sentence(&op.StageText)
+		}
 		*p = op
 	case Reload:
 		c.Text(&op.Path)
@@ -60,6 +63,9 @@ func (c *coder) steps(l *[]RolloutStep) {
 		codec.List(c.Coder, &s.After, func(n *int) { codec.Number(c.Coder, n) })
 		if c.Format >= 7 {
 			c.Text(&s.NoReturn)
+		}
+		if c.Format >= 15 {
+			c.Sentence(&s.NoReturnText)
 		}
 	})
 	c.inSteps = false

@@ -69,7 +69,7 @@ func (m *Manager) Rollout(name string) RolloutStatus {
 			}
 		}
 	}
-	return s
+	return s.Completed()
 }
 
 // upgraded returns the path of the instance that an operation upgrades; "" for none.
@@ -169,7 +169,7 @@ func (m *Manager) setRollout(a *app, state RolloutState, reason string) {
 		}
 		r.steps, r.targets, r.open, r.next, r.accepted = nil, nil, nil, 0, 0
 	}
-	m.do(RolloutChanged{App: a.name, ID: r.corr, Rollout: r.status})
+	m.do(RolloutChanged{App: a.name, ID: r.corr, Rollout: r.status.Completed()})
 }
 
 // failRollout pauses the rollout after a failure.

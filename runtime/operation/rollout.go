@@ -1,8 +1,10 @@
 package operation
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 )
 
@@ -56,6 +58,7 @@ type (
 		Type, Stage string        // see RolloutStatus.Stage
 		For         time.Duration // 0 to wait for PromoteRollout, and abort for nothing
 		Events      []string
+		StageText   i18n.Text // Stage for translation; may be missing
 	}
 )
 
@@ -65,7 +68,8 @@ type RolloutStep struct {
 	After []int // numbers of the earlier steps that must have had their effect, from 1
 	Gate  bool  // a DeployAndStart has its effect when everything is started and its importers have it; a stop, when done
 	// NoReturn becomes RolloutStatus.NoReturn when the step begins.
-	NoReturn string
+	NoReturn     string
+	NoReturnText i18n.Text // NoReturn for translation; may be missing
 }
 
 func (Rollout) op()         {}
@@ -76,3 +80,6 @@ func (AbortRollout) op()    {}
 func (StartAlone) op()      {}
 func (Weigh) op()           {}
 func (Watch) op()           {}
+
+// StageWords returns the stage of the gate for users.
+func (w Watch) StageWords() i18n.Text { return cmp.Or(w.StageText, i18n.Raw(w.Stage)) }

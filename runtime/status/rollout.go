@@ -2,6 +2,9 @@ package status
 
 import (
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
 // RolloutState is the state of a rollout.
@@ -29,9 +32,9 @@ type RolloutStatus struct {
 	Steps    int `json:"steps"`
 	Upgraded int `json:"upgraded"`
 	Upgrades int `json:"upgrades"`
-	// Reason is what it waits for, or why it is paused, such as "/web1/worker: start: exit code 1".
-	Reason string `json:"reason,omitempty"`
-	Failed bool   `json:"failed,omitempty"` // it was paused by a failure
+	// ReasonText is what it waits for, or why it is paused, such as "/web1/worker: start: exit code 1".
+	ReasonText i18n.Text `json:"reason,omitempty"`
+	Failed     bool      `json:"failed,omitempty"` // it was paused by a failure
 	// Refused means that the failure is the refusal of an operation, not that of a recipe or a machine.
 	Refused bool `json:"refused,omitempty"`
 	// Back means that the former release is wanted: it was aborted, or has OrBack and failed or stalled. The manager
@@ -39,17 +42,78 @@ type RolloutStatus struct {
 	Back bool `json:"back,omitempty"`
 	// Waiting are the instances whose upgrade has not begun.
 	Waiting []string `json:"waiting,omitempty"`
-	// Stage describes the gate that it waits at, such as "Web at 5%, stage 1 of 2"; "" for none. PromoteRollout passes it.
-	Stage string `json:"stage,omitempty"`
-	// Stages describes all gates of an open rollout in their order, and Passed counts those that are behind it.
-	Stages []string `json:"stages,omitempty"`
-	Passed int      `json:"passed,omitempty"`
+	// StageText describes the gate that it waits at, such as "Web at 5%, stage 1 of 2"; "" for none. PromoteRollout passes it.
+	StageText i18n.Text `json:"stage,omitempty"`
+	// StageTexts describes all gates of an open rollout in their order, and Passed counts those that are behind it.
+	StageTexts []i18n.Text `json:"stages,omitempty"`
+	Passed     int         `json:"passed,omitempty"`
 	// Until is when that gate opens by itself; zero if it waits for PromoteRollout.
 	Until time.Time `json:"until,omitzero"`
 	// Returning is set while a rollout with an Order returns to an earlier release. That cannot be aborted.
 	Returning bool `json:"returning,omitempty"`
-	// NoReturn says why it can no longer be aborted; "" if it can.
-	NoReturn string `json:"noReturn,omitempty"`
+	// NoReturnText says why it can no longer be aborted; "" if it can.
+	NoReturnText i18n.Text `json:"noReturn,omitempty"`
+	// Cause is the reason for programs.
+	Cause RolloutCause `json:"cause,omitzero"`
+
+	// The texts in English, for programs that use the simulator as a library.
+	Reason, Stage, NoReturn string   `json:"-"`
+	Stages                  []string `json:"-"`
+}
+
+// RolloutCause says why a rollout waits, is paused or was aborted.
+type RolloutCause struct {
+	Kind      CauseKind `json:"kind"`
+	Path      string    `json:"path,omitempty"`      // of the instance that failed or raised an event, if it is known
+	Operation string    `json:"operation,omitempty"` // that failed, such as "stop"
+	// Detail is the reason without its stage, if it is about a gate.
+	Detail i18n.Text `json:"detail,omitempty"`
+}
+
+// CauseKind is the kind of a RolloutCause.
+type CauseKind string
+
+// The kinds of causes.
+const (
+	CauseWait       CauseKind = "wait"       // for instances, agents, an invariant or the end of a watch
+	CausePromotion  CauseKind = "promotion"  // a gate waits for a user
+	CauseNoData     CauseKind = "no-data"    // a gate cannot decide
+	CauseEvent      CauseKind = "event"      // a gate saw an event that it watches
+	CauseFailure    CauseKind = "failure"    // of a recipe, a machine or a request
+	CauseRefusal    CauseKind = "refusal"    // of the operation of a step
+	CauseRequest    CauseKind = "request"    // a user paused or aborted the rollout
+	CauseOverridden CauseKind = "overridden" // by a stop of the application, a cancellation or a restored backup
+	CauseUnknown    CauseKind = "unknown"    // an older manager gave only words
+)
+
+// Detail returns the reason, for a place that shows the stage already.
+func (r RolloutStatus) Detail() i18n.Text {
+	if r.StageText != "" && r.Cause.Detail != "" {
+		return r.Cause.Detail
+	}
+	return r.ReasonText
+}
+
+// FailedIn reports whether the reason is that a recipe of an instance has failed.
+func (r RolloutStatus) FailedIn(op lifecycle.Operation) bool {
+	return r.Cause.Kind == CauseFailure && r.Cause.Operation == op.String()
+}
+
+// Headline returns the number, the state and the reason.
+func (r RolloutStatus) Headline() i18n.Text {
+	text := i18n.Textf(headlines[r.State], r.ID)
+	if r.ReasonText == "" {
+		return text
+	}
+	return i18n.Textf("%s: %s", text, r.ReasonText)
+}
+
+var headlines = map[RolloutState]i18n.Text{
+	RolloutRunning: "rollout %d is running",
+	RolloutStalled: "rollout %d is stalled",
+	RolloutPaused:  "rollout %d is paused",
+	RolloutDone:    "rollout %d is done",
+	RolloutAborted: "rollout %d is aborted",
 }
 
 // Open reports whether it has not ended.
