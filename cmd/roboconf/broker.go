@@ -5,18 +5,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/runtime/broker/sidecar"
 )
 
-// brokerWord starts this program as the broker of a deployment whose machines cannot reach this host.
-const brokerWord = "__broker"
-
 // brokerCommand runs in a container next to the machines; users do not call it.
-func brokerCommand(s streams) *cobra.Command {
+func brokerCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
-		Use: brokerWord, Hidden: true, Short: "Run as a broker in a container", DisableFlagParsing: true,
+		Use: reach.BrokerWord, Hidden: true, Short: "Run as a broker in a container", DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return sidecar.Run(cmd.Context(), args, s.in, s.out, slog.New(slog.NewTextHandler(s.err, nil)))
+			return sidecar.Run(cmd.Context(), args, s.In, s.Out, slog.New(slog.NewTextHandler(s.Err, nil)))
 		},
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/gen"
 )
@@ -19,7 +20,8 @@ func BenchmarkCheck(b *testing.B) {
 			dir := clitest.Folder(b, gen.WithRecipes(gen.Application(n, n*9/10)))
 			b.ReportAllocs()
 			for b.Loop() {
-				if code := run([]string{"check", dir}, streams{out: io.Discard, err: io.Discard}); code != exitFine {
+				if code := run([]string{"check", dir},
+					cli.Streams{Out: io.Discard, Err: io.Discard}); code != cli.ExitFine {
 					b.Fatal("exit code", code)
 				}
 			}
@@ -31,7 +33,7 @@ func BenchmarkCheck(b *testing.B) {
 func BenchmarkCheckOfPackages(b *testing.B) {
 	dir := withAllPackages(b)
 	for b.Loop() {
-		if code := run([]string{"check", dir}, streams{out: io.Discard, err: io.Discard}); code != exitFine {
+		if code := run([]string{"check", dir}, cli.Streams{Out: io.Discard, Err: io.Discard}); code != cli.ExitFine {
 			b.Fatal("exit code", code)
 		}
 	}
@@ -52,7 +54,7 @@ func withAllPackages(t testing.TB) string {
 func mustRun(t testing.TB, args ...string) {
 	t.Helper()
 	var said strings.Builder
-	if code := run(args, streams{out: &said, err: &said}); code != exitFine {
+	if code := run(args, cli.Streams{Out: &said, Err: &said}); code != cli.ExitFine {
 		t.Fatalf("%s: exit code %d\n%s", args, code, said.String())
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/internal/testing/golden"
 )
 
@@ -20,7 +21,7 @@ func TestFreshCommands(t *testing.T) {
 	b.WriteString("# Commands\n\nGenerated from the program by `make generate`: do not edit.\n\n" +
 		"Results go to the standard output, talk goes to the standard error; `NO_COLOR` is honoured.\n" +
 		"Exit code: 0 fine, 1 it ran and found problems, 2 it could not run.\n")
-	describe(&b, rootCommand(streams{}))
+	describe(&b, rootCommand(cli.Streams{}, newHost(nil)))
 	golden.Equal(t, documents+"commands.md", []byte(b.String()))
 }
 
@@ -53,7 +54,7 @@ func unindent(text string) string { return strings.ReplaceAll("\n"+text, "\n  ",
 
 // Every command says what it does, with an example where it takes something.
 func TestCommandsDescribeThemselves(t *testing.T) {
-	for _, cmd := range rootCommand(streams{}).Commands() {
+	for _, cmd := range rootCommand(cli.Streams{}, newHost(nil)).Commands() {
 		if cmd.Short == "" || strings.HasSuffix(cmd.Short, ".") {
 			t.Errorf("%s: its short description is %q", cmd.Name(), cmd.Short)
 		}
@@ -76,7 +77,7 @@ func TestCommandsOfTheTerminal(t *testing.T) {
 			continue
 		}
 		n++
-		cmd, args, err := rootCommand(streams{}).Find(words[1:])
+		cmd, args, err := rootCommand(cli.Streams{}, newHost(nil)).Find(words[1:])
 		if err == nil {
 			err = cmd.ParseFlags(args)
 		}

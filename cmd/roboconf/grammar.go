@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -11,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 )
 
 // All commands share one grammar: roboconf COMMAND [APPLICATION] [ARGUMENTS] [--at ENVIRONMENT]. The application is
@@ -59,13 +58,13 @@ func applyGrammar(cmd *cobra.Command) {
 	}
 	aliasEnvironmentFlag(cmd)
 	if !cmd.Runnable() { // it would answer any word with its help and exit code 0
-		cmd.Args = func(cmd *cobra.Command, args []string) error { return unknownSubcommand(cmd, args) }
+		cmd.Args = func(cmd *cobra.Command, args []string) error { return cli.UnknownSubcommand(cmd, args) }
 		cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		return
 	}
-	if site, run := siteFlag(cmd), cmd.RunE; site != nil && run != nil {
+	if site, run := reach.SiteFlag(cmd), cmd.RunE; site != nil && run != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			return errors.Join(site.Value.Set(modelOf(site.Value.String())), run(cmd, args))
+			return errors.Join(site.Value.Set(appdir.ModelOf(site.Value.String())), run(cmd, args))
 		}
 	}
 	if validate := cmd.Args; validate != nil {
@@ -95,90 +94,4 @@ func aliasEnvironmentFlag(cmd *cobra.Command) {
 		}
 		return pflag.NormalizedName(typed)
 	})
-}
-
-// siteIsArgument is the annotation of commands whose flag --site stands for their first argument.
-const siteIsArgument = "site is argument"
-
-// siteFlag returns the flag from which a command reads its application; nil if that is its first argument.
-func siteFlag(cmd *cobra.Command) *pflag.Flag {
-	if cmd.Annotations[siteIsArgument] != "" {
-		return nil
-	}
-	return cmd.Flags().Lookup("site")
-}
-
-// acceptSite adds --site to commands whose first argument is the application.
-func acceptSite(commands ...*cobra.Command) {
-	for _, cmd := range commands {
-		prependApplication(cmd, nil)
-	}
-}
-
-// prependApplication makes the application the first argument of a command, if --site names it. In a command with other
-// arguments, named reports whether they begin with the application; otherwise the current folder is put there.
-func prependApplication(cmd *cobra.Command, named func(args []string) bool) {
-	cmd.Annotations = map[string]string{siteIsArgument: "true"}
-	application, run := cmd.Flags().String("site", "", "the application, in place of the first argument"), cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		given := len(args) > 0 && (named == nil || named(args))
-		switch {
-		case given && isEnvironment(cmd, args[0]):
-			return fmt.Errorf("%s is an environment of this application: write --at %s", args[0], shellword.Join(args[0]))
-		case *application != "" && given:
-			return fmt.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
-		case *application != "":
-			args = append([]string{*application}, args...)
-		case !given && named != nil:
-			args = append([]string{currentFolder()}, args...)
-		}
-		if len(args) > 0 {
-			args[0] = modelOf(args[0])
-		}
-		return run(cmd, args)
-	}
-}
-
-// isEnvironment reports whether the argument for the application is an environment of the current one instead.
-func isEnvironment(cmd *cobra.Command, arg string) bool {
-	return cmd.Flags().Lookup("at") != nil && slices.Contains(environment.List(currentFolder()), arg) &&
-		!namesApplication(arg)
-}
-
-// acceptApplication lets a command that has --site, and an instance as its first argument, begin with the application.
-func acceptApplication(cmd *cobra.Command) {
-	run := cmd.RunE
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 || siteFlag(cmd).Changed || cmd.ValidateArgs(args[1:]) != nil ||
-			!namesApplication(args[0]) && !namesByLogin(cmd, args[0]) {
-			return run(cmd, args)
-		}
-		return errors.Join(cmd.Flags().Set("site", modelOf(args[0])), run(cmd, args[1:]))
-	}
-}
-
-// namesApplication reports whether an argument is the folder of an application or the name of a deployed one.
-func namesApplication(arg string) bool {
-	name, _ := deployment.SplitReference(arg)
-	if isApplication(name) || isApplication(name+"/src/main/model") {
-		return true
-	}
-	root, err := deployment.Root(os.Getenv)
-	if err != nil {
-		return false
-	}
-	all, _ := hostAt(root).List() // the command reports damaged ones
-	return slices.ContainsFunc(all, func(f deployment.Record) bool { return f.Name == name || f.Domain == name })
-}
-
-// formatFlag defines --format, whose default is text. The command does not run with a value that is not in formats.
-func formatFlag(cmd *cobra.Command, to *string, usage string, formats ...string) {
-	cmd.Flags().StringVar(to, "format", "text", usage)
-	completeWords(cmd, "format", formats...)
-	cmd.PreRunE = func(*cobra.Command, []string) error {
-		if !slices.Contains(formats, *to) {
-			return fmt.Errorf("unknown format %q: use one of %s", *to, strings.Join(formats, ", "))
-		}
-		return nil
-	}
 }

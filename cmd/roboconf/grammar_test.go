@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 )
 
 func allCommands(cmd *cobra.Command) []*cobra.Command {
@@ -19,7 +21,7 @@ func allCommands(cmd *cobra.Command) []*cobra.Command {
 }
 
 func TestEveryCommandIsInAGroupOfTheHelp(t *testing.T) {
-	for _, cmd := range rootCommand(streams{}).Commands() {
+	for _, cmd := range rootCommand(cli.Streams{}, newHost(nil)).Commands() {
 		if !cmd.Hidden && cmd.GroupID == "" && !slices.Contains([]string{"lsp", "version"}, cmd.Name()) {
 			t.Errorf("%s is in no group", cmd.Name())
 		}
@@ -29,7 +31,7 @@ func TestEveryCommandIsInAGroupOfTheHelp(t *testing.T) {
 // A command that takes an environment takes it by both flags, and its application by --site.
 func TestEnvironmentsAreNamedInOneWay(t *testing.T) {
 	n := 0
-	for _, cmd := range allCommands(rootCommand(streams{})) {
+	for _, cmd := range allCommands(rootCommand(cli.Streams{}, newHost(nil))) {
 		if !strings.Contains(cmd.Flags().FlagUsages(), "(also --") {
 			continue
 		}
@@ -48,7 +50,7 @@ func TestEnvironmentsAreNamedInOneWay(t *testing.T) {
 func TestSuggestedCommandsExist(t *testing.T) {
 	for _, usual := range usualWords {
 		for line := range strings.SplitSeq(usual.commands, ", ") {
-			root := rootCommand(streams{})
+			root := rootCommand(cli.Streams{}, newHost(nil))
 			cmd, args, err := root.Find(strings.Fields(line))
 			if err != nil || cmd == root && line != "DIR" {
 				t.Errorf("roboconf %s is no command: %v", line, err)
@@ -68,19 +70,15 @@ func TestSuggestedCommandsExist(t *testing.T) {
 	}
 }
 
-func TestAdvisedCommands(t *testing.T) {
-	t.Chdir(t.TempDir())
-	here, there := selectorOf(".", ""), selectorOf("my $(shop)", "prod")
-	for got, want := range map[string]string{
-		here.apply():                      "roboconf up",
-		here.commandWith("logs", "/db"):   "roboconf logs /db",
-		there.apply("--apply", "12"):      "roboconf push --to prod --apply 12 'my $(shop)'",
-		there.command("down"):             "roboconf down 'my $(shop)' --at prod",
-		there.complete("roboconf do x"):   "roboconf do --site 'my $(shop)' --at prod x",
-		selectorOf("-x", "").command("a"): "roboconf a ./-x",
+// Mistakes in the arguments are told before anything is looked for.
+func TestWrongArgumentsOfCloudCommands(t *testing.T) {
+	for _, tt := range []struct{ args, want string }{
+		{"orphans --format xml", "unknown format"}, {"drift --format xml", "unknown format"}, {"doctor shop", "roboconf doctor shop --at NAME"},
 	} {
-		if got != want {
-			t.Errorf("got %s, want %s", got, want)
+		var said strings.Builder
+		code := run(strings.Fields(tt.args), cli.Streams{In: strings.NewReader(""), Out: &said, Err: &said})
+		if code != 2 || !strings.Contains(said.String(), tt.want) {
+			t.Errorf("%s: %d %s", tt.args, code, said.String())
 		}
 	}
 }

@@ -4,6 +4,7 @@ package main
 import (
 	"os"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/runtime/agentd/launch"
 )
 
@@ -12,5 +13,5 @@ var version string
 
 func main() {
 	version = launch.Version(version)
-	os.Exit(run(os.Args[1:], ownStreams()))
+	os.Exit(run(os.Args[1:], cli.Standard()))
 }

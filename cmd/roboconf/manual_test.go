@@ -10,6 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 )
 
 var manualDir = flag.String("manual", "", "keep the manual pages in this directory; make dist does")
@@ -20,7 +22,7 @@ func TestManualPages(t *testing.T) {
 	if dir == "" {
 		dir = t.TempDir()
 	}
-	root := rootCommand(streams{})
+	root := rootCommand(cli.Streams{}, newHost(nil))
 	root.DisableAutoGenTag = true
 	if err := doc.GenManTree(root, &doc.GenManHeader{Source: "Roboconf Workbench", Manual: "User Commands"}, dir); err != nil {
 		t.Fatal(err)

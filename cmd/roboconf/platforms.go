@@ -1,9 +1,9 @@
 package main
 
 import (
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/swarm"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/cloud"
@@ -16,8 +16,17 @@ import (
 	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/kubernetes"
 	"github.com/roboconf/workbench/runtime/target/openstack"
+	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 	"github.com/roboconf/workbench/runtime/target/vsphere"
 )
+
+// newHost returns this host with all that the program supports.
+func newHost(progress func(string)) *reach.Host {
+	return &reach.Host{
+		Version: version, Platforms: platforms, Brokers: drivers.All, NewHandler: newHandler, Labs: labKinds,
+		Progress: progress,
+	}
+}
 
 // platforms returns the platforms that this program supports.
 func platforms() platform.Registry {
@@ -41,27 +50,39 @@ func clouds() cloud.Handlers {
 	}
 }
 
-// labKind is a choice of --machines and --recipes that the terminal offers.
-type labKind struct {
-	name, key, title string
-	destination      string // its title in the list of destinations; "" if it is not listed there
-	machines         platform.Kind
-	recipes          string
-}
-
 // labKinds returns the kinds of labs on this host.
-func labKinds() []labKind {
-	return []labKind{
-		{"containers", "l", "Lab: containers, real recipes", "Containers of this host", container.Kind, platform.Run},
+func labKinds() []reach.LabKind {
+	return []reach.LabKind{
 		{
-			"processes", "p", "Lab: processes of this host, simulated recipes",
-			"Processes of this host, simulated recipes", process.Kind, platform.Simulated,
+			Name: "containers", Key: "l", Title: "Lab: containers, real recipes",
+			Destination: "Containers of this host", Machines: container.Kind, Recipes: platform.Run,
 		},
-		{"recipes", "r", "Lab: processes of this host, real recipes", "", process.Kind, platform.Run},
+		{
+			Name: "processes", Key: "p", Title: "Lab: processes of this host, simulated recipes",
+			Destination: "Processes of this host, simulated recipes",
+			Machines:    process.Kind, Recipes: platform.Simulated,
+		},
+		{
+			Name: "recipes", Key: "r", Title: "Lab: processes of this host, real recipes",
+			Machines: process.Kind, Recipes: platform.Run,
+		},
 	}
 }
 
-// hostAt returns the deployments below a root, see deployment.Root.
-func hostAt(root string) deployment.Host {
-	return deployment.Host{Root: root, Platforms: platforms(), Brokers: drivers.All()}
+// newHandler returns a handler by its name; nil if there is none.
+func newHandler(name string) target.Proposer {
+	switch open := clouds()[name]; {
+	case open != nil:
+		proposer, _ := open().(target.Proposer)
+		return proposer
+	case name == kubernetes.Name:
+		return kubernetes.New()
+	case name == sshtarget.Name:
+		return sshtarget.New()
+	case name == swarm.Name:
+		return swarm.New(docker.HostDiscovery())
+	case name == docker.Name:
+		return docker.NewHandler(docker.HostDiscovery(), nil)
+	}
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/runtime/agentd/launch"
 )
 
@@ -25,7 +26,7 @@ func testReleasedCommands(t *testing.T, released string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	root := rootCommand(streams{in: strings.NewReader(""), out: io.Discard, err: io.Discard})
+	root := rootCommand(cli.Streams{In: strings.NewReader(""), Out: io.Discard, Err: io.Discard}, newHost(nil))
 	root.InitDefaultCompletionCmd()
 	var help bytes.Buffer
 	(&launch.Program{Args: []string{"--help"}, Out: &help, Err: io.Discard}).Run(t.Context())

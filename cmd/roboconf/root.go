@@ -13,69 +13,50 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/access"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/authoring"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/envs"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/operate"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/simulate"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/workbench"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// oneSignal is how long a repeated signal counts as the same one, because timeout(1) signals the program and its
-// process group, and npm forwards signals that the terminal already sent.
-const oneSignal = 300 * time.Millisecond
-
-// untilSignal returns a context that is cancelled by the next signal. If a signal has just ended ctx, its repetitions
-// are ignored.
-func untilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context, context.CancelFunc) {
-	next, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var same <-chan time.Time
-	if ctx.Err() != nil {
-		same = time.After(oneSignal)
-	}
-	go func() {
-		for {
-			select {
-			case <-same:
-				same = nil
-			case <-signals:
-				if same == nil {
-					cancel()
-				}
-			case <-next.Done():
-				return
-			}
-		}
-	}()
-	return next, cancel
-}
-
 // run runs the program and returns its exit code.
-func run(args []string, s streams) int {
+func run(args []string, s cli.Streams) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, func() { time.AfterFunc(oneSignal, stop) }) // a second Ctrl-C kills the program
-	ctx, disconnect := withConnections(ctx, s)
-	defer disconnect()
-	root := rootCommand(s)
+	context.AfterFunc(ctx, func() { time.AfterFunc(cli.OneSignal, stop) }) // a second Ctrl-C kills the program
+	h := newHost(s.Report)
+	defer h.Close()
+	root := rootCommand(s, h)
 	root.SetArgs(args)
 	ran, err := root.ExecuteContextC(ctx)
-	var other exitCode
+	var other cli.ExitCode
 	switch {
 	case errors.As(err, &other):
 		return int(other)
 	case err == nil:
-		return exitFine
-	case errors.Is(err, errProblems):
-		return exitProblems
+		return cli.ExitFine
+	case errors.Is(err, cli.ErrProblems):
+		return cli.ExitProblems
 	case ctx.Err() != nil && !errors.Is(err, build.ErrInterrupted):
-		s.say("%s: interrupted", ran.CommandPath())
-		return exitUse
+		s.Say("%s: interrupted", ran.CommandPath())
+		return cli.ExitUse
 	}
-	s.say("%s %v", stylesOf(s.colorErr).paint(theme.Severe, ran.CommandPath()+":"), err)
-	return exitUse
+	s.Say("%s %v", s.ErrStyles().Paint(theme.Severe, ran.CommandPath()+":"), err)
+	return cli.ExitUse
 }
 
 // rootCommand builds the command tree. The documentation is generated from it.
-func rootCommand(s streams) *cobra.Command {
+func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	keepOrder()
-	s.lang = new(languageFlag)
 	plain, about, traced, domain := false, false, "", ""
 	root := &cobra.Command{
 		Use:   "roboconf [--trace FILE] [DIR]",
@@ -96,66 +77,72 @@ func rootCommand(s streams) *cobra.Command {
 		SuggestionsMinimumDistance: 2,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if about {
-				_, err := io.WriteString(s.out, versionLine())
+				_, err := io.WriteString(s.Out, versionLine())
 				return err
 			}
 			if err := rootArguments(cmd, args); err != nil {
 				return err
 			}
-			return openWorkbench(cmd.Context(), s, args, traced, domain, plain)
+			return workbench.Open(cmd.Context(), s, h, args, traced, domain, plain)
 		},
 	}
 	// The template of cobra for this would bring text/template, with which the linker keeps every method of every SDK.
 	root.Flags().BoolVarP(&about, "version", "v", false, "version for roboconf")
 	root.Flags().StringVar(&traced, "trace", "", "show a trace saved by sim, up or the workbench")
 	root.Flags().StringVar(&domain, "domain", "", "labs join the deployment with this name, see roboconf up")
-	addLanguage(root, s.lang)
-	addPlain(root, &plain)
-	root.SetIn(s.in)
-	root.SetOut(s.out)
-	root.SetErr(s.err)
+	cli.AddLanguage(root, s)
+	workbench.AddPlain(root, &plain)
+	root.SetIn(s.In)
+	root.SetOut(s.Out)
+	root.SetErr(s.Err)
 	help := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		var text strings.Builder
 		cmd.SetOut(&text)
 		help(cmd, args)
-		cmd.SetOut(s.out)
-		_, _ = io.WriteString(s.out, s.styles().help(text.String())) // the reader is gone
+		cmd.SetOut(s.Out)
+		_, _ = io.WriteString(s.Out, s.Styles().Help(text.String())) // the reader is gone
 	})
 	root.SetFlagErrorFunc(flagError)
-	addInGroups(root, commands(s))
+	addInGroups(root, commands(s, h))
 	applyGrammar(root)
 	return root
 }
 
 // commands returns all commands below the root.
-func commands(s streams) []*cobra.Command {
-	why, whatIf, logs, shell := whyCommand(s), whatIfCommand(s), logsCommand(s), shellCommand(s)
-	open := openCommand(s)
+func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
+	why, whatIf := simulate.WhyCommand(s, h), simulate.WhatIfCommand(s, h)
+	logs, shell, open := operate.LogsCommand(s, h), operate.ShellCommand(s, h), access.OpenCommand(s, h)
 	deployed := []*cobra.Command{
-		downCommand(s), destroyCommand(s), backCommand(s), statusCommand(s), rulesCommand(s), driftCommand(s),
-		historyCommand(s), orphansCommand(s), cleanCommand(s),
+		operate.DownCommand(s, h), operate.DestroyCommand(s, h), up.BackCommand(s, h), operate.StatusCommand(s, h),
+		operate.RulesCommand(s, h), operate.DriftCommand(s, h),
+		operate.HistoryCommand(s, h), operate.OrphansCommand(s, h), operate.CleanCommand(s, h),
 	}
 	operating := []*cobra.Command{
-		why, whatIf, logs, shell, lettersCommand(s), faultCommand(s), doCommand(s), runCommand(s), open, tokenCommand(s),
+		why, whatIf, logs, shell, operate.LettersCommand(s, h), operate.FaultCommand(s, h), operate.DoCommand(s, h),
+		operate.RunCommand(s, h), open, access.TokenCommand(s, h),
 	}
-	inEnvironments(s, slices.Concat(deployed, operating)...)
+	reach.InEnvironments(s, slices.Concat(deployed, operating)...)
 	ofFiles := []*cobra.Command{
-		checkCommand(s), fmtCommand(s), inspectCommand(s), graphCommand(s), simCommand(s), upCommand(s), pushCommand(s),
-		planCommand(s), diffCommand(s), calibrateCommand(s), doctorCommand(s), testCommand(s),
+		authoring.CheckCommand(s, h), authoring.FmtCommand(s), authoring.InspectCommand(s), authoring.GraphCommand(s),
+		simulate.SimCommand(s, h), up.Command(s, h), up.PushCommand(s, h),
+		up.PlanCommand(s, h), up.DiffCommand(s, h), simulate.CalibrateCommand(s, h), operate.DoctorCommand(s, h),
+		simulate.TestCommand(s, h),
 	}
-	acceptSite(slices.Concat(deployed, ofFiles)...)
-	prependApplication(why, func(args []string) bool { return len(args) > 1 })
-	prependApplication(whatIf, beginsWithApplication)
-	acceptApplication(logs)
-	acceptApplication(shell)
-	acceptApplication(open)
+	h.AcceptSite(slices.Concat(deployed, ofFiles)...)
+	h.PrependApplication(why, func(args []string) bool { return len(args) > 1 })
+	h.PrependApplication(whatIf, simulate.BeginsWithApplication)
+	h.AcceptApplication(logs)
+	h.AcceptApplication(shell)
+	h.AcceptApplication(open)
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
-		initCommand(s), newCommand(s), addPackageCommand(s), packagesCommand(s), explainCommand(s), learnCommand(s),
-		imageCommand(s), volumeCommand(s), secretCommand(s),
-		loginCommand(s), logoutCommand(s),
-		envCommand(s), trustCommand(s), bindCommand(s), withPortCommands(s, managersCommand(s)),
-		lspCommand(s), versionCommand(s),
-		agentCommand(s), manageCommand(s), serveCommand(s), brokerCommand(s),
+		projects.InitCommand(s), projects.NewCommand(s), authoring.AddCommand(s), authoring.PackagesCommand(s, h),
+		authoring.ExplainCommand(s), workbench.LearnCommand(s, h),
+		imaging.Command(s), operate.VolumeCommand(s, h), access.SecretCommand(s, h),
+		access.LoginCommand(s), access.LogoutCommand(s),
+		envs.Command(s, h), access.TrustCommand(s, h), operate.BindCommand(s, h),
+		access.WithPortCommands(s, h, operate.ManagersCommand(s, h)),
+		simulate.LspCommand(s, h), versionCommand(s),
+		agentCommand(s), manageCommand(s, h), serveCommand(s, h), brokerCommand(s),
 	})
 }

@@ -19,7 +19,7 @@ import (
 func startProcesses(t *testing.T) *client.Client {
 	t.Helper()
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	g, err := localGateway(filepath.Join("..", "..", "samples", "hello"))
+	g, err := newHost(nil).LocalGateway(filepath.Join("..", "..", "samples", "hello"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -48,11 +48,6 @@ var usualWords = []struct{ words, commands string }{
 	{"web dashboard browse", "open"},
 }
 
-// usualSubcommands are words of similar tools, with our subcommand that does the same.
-var usualSubcommands = map[string]string{
-	"ls": "list", "rm": "remove", "delete": "remove", "add": "set", "create": "set", "get": "show",
-}
-
 // usualFlags are flags of similar tools, with ours that do the same, the best first.
 var usualFlags = map[string][]string{
 	"env": {"at", "to"}, "environment": {"at", "to"}, "target": {"at", "to"}, "app": {"site"}, "dir": {"site"},
@@ -87,23 +82,6 @@ func rootArguments(root *cobra.Command, args []string) error {
 		return fmt.Errorf("the workbench opens one folder; for a command, put it first: roboconf COMMAND %s", args[0])
 	}
 	return nil
-}
-
-// unknownSubcommand returns an error for the arguments of a command that only has subcommands.
-func unknownSubcommand(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	var names []string
-	for _, sub := range cmd.Commands() {
-		names = append(names, sub.Name())
-	}
-	for _, name := range append([]string{usualSubcommands[args[0]]}, near.Names(args[0], names)...) {
-		if slices.Contains(names, name) {
-			return fmt.Errorf("unknown command %q; did you mean %s %s?", args[0], cmd.CommandPath(), name)
-		}
-	}
-	return fmt.Errorf("unknown command %q; use one of %s", args[0], strings.Join(names, ", "))
 }
 
 // flagError adds advice to an error in the flags of a command.

@@ -5,15 +5,17 @@ import (
 	"runtime"
 
 	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 )
 
-func versionCommand(s streams) *cobra.Command {
+func versionCommand(s cli.Streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Show the version",
 		Args:  cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			_, err := fmt.Fprint(s.out, versionLine())
+			_, err := fmt.Fprint(s.Out, versionLine())
 			return err
 		},
 	}

@@ -1,0 +1,128 @@
+package access
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+// WithPortCommands adds the commands about the TCP port to roboconf manage.
+func WithPortCommands(s cli.Streams, h *reach.Host, manage *cobra.Command) *cobra.Command {
+	commands := []*cobra.Command{listenCommand(s, h), auditCommand(s, h)}
+	reach.InEnvironments(s, commands...)
+	manage.AddCommand(commands...)
+	return manage
+}
+
+func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var q api.ListenSettings
+	var format string
+	cmd := &cobra.Command{
+		Use:   "listen [HOST:PORT|off]",
+		Short: "Show or change where a manager serves its console and its API",
+		Long: "Without an argument, prints the address of the manager. With one, the manager of a lab listens there from\n" +
+			"now on. Any address but loopback has TLS, and every address needs a token or a link.\n" +
+			"An environment has this in its file, which push applies: manager.listen, manager.url,\n" +
+			"manager.tls.certificate, manager.tls.key and manager.historical.",
+		Example: "  roboconf manage listen 0.0.0.0:8181\n  roboconf manage listen --at staging --format pem > manager.pem",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			l, err := listenAs(cmd, s, h, q, args)
+			if err != nil {
+				return err
+			}
+			return writeListening(s, l, format)
+		},
+	}
+	appdir.AddSite(cmd, new(string))
+	cmd.Flags().StringVar(&q.URL, "url", "", "the address that users type, if this host has another name for them")
+	cmd.Flags().StringVar(&q.Certificate, "certificate", "", "a PEM file, in place of a certificate that the manager makes")
+	cmd.Flags().StringVar(&q.Key, "key", "", "the PEM file with the key of that certificate")
+	cmd.Flags().BoolVar(&q.Historical, "historical", false, "also serve the REST interface of the historical Roboconf")
+	cli.FormatFlag(cmd, &format, "text, json, or pem for the certificate that the manager made", "text", "json", "pem")
+	return cmd
+}
+
+// listenAs changes the port if there is an argument, and describes it.
+func listenAs(
+	cmd *cobra.Command, s cli.Streams, h *reach.Host, q api.ListenSettings, args []string,
+) (l api.Listening, _ error) {
+	if len(args) == 0 && q != (api.ListenSettings{}) {
+		return l, errors.New("give the address too, such as 127.0.0.1:8181")
+	}
+	d, err := h.SiteToChange(cmd, s)
+	switch {
+	case err != nil:
+		return l, err
+	case len(args) == 0:
+		return client.Get(cmd.Context(), d.Client, api.GetListen, api.None{})
+	case args[0] != "off" && d.Environment != "":
+		return l, fmt.Errorf("set %s in %s, then run %s", config.KeyListen,
+			config.Path(config.Environments, d.Environment), d.Selector().Apply())
+	case args[0] != "off":
+		q.Listen = args[0]
+	}
+	for _, file := range []*string{&q.Certificate, &q.Key} {
+		if absolute, err := filepath.Abs(*file); *file != "" && err == nil {
+			*file = absolute
+		}
+	}
+	return client.Get(cmd.Context(), d.Client, api.PostListen, q)
+}
+
+func writeListening(s cli.Streams, l api.Listening, format string) (err error) {
+	switch {
+	case format == "json":
+		return cli.WriteJSON(s.Out, l, "")
+	case l.Problem != "":
+		return fmt.Errorf("the manager cannot listen, and keeps trying: %s", l.Problem)
+	case format == "pem" && l.PEM == "":
+		return errors.New("the manager uses no certificate of its own")
+	case format == "pem":
+		_, err = fmt.Fprint(s.Cleaned().Out, l.PEM)
+	case l.Address == "":
+		s.Tell("the manager listens on no port")
+	default:
+		_, err = fmt.Fprintln(s.Out, s.Clean(l.Address))
+		sayFingerprint(s, l.Fingerprint)
+	}
+	return err
+}
+
+func auditCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var site, format string
+	cmd := &cobra.Command{
+		Use:   "audit",
+		Short: "List the requests that came over TCP, with the refused ones",
+		Long:  "Prints time, status, client, token and route of each request. roboconf logs --actions says what was changed.",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			d, err := h.Site(cmd.Context(), site)
+			if err != nil {
+				return err
+			}
+			return client.Stream(cmd.Context(), d.Client, api.GetAudit, api.None{}, func(r api.AuditRecord) error {
+				if format == "json" {
+					return cli.WriteJSON(s.Out, r, "")
+				}
+				_, err := fmt.Fprintln(s.Out, s.Clean(fmt.Sprintf("%s  %d  %-15s  %-12s  %s",
+					r.Time.Local().Format(time.DateTime), r.Status, r.Client, cmp.Or(r.Name, "-"), r.Request)))
+				return err
+			})
+		},
+	}
+	appdir.AddSite(cmd, &site)
+	cli.FormatFlag(cmd, &format, "text or json (one object per line)", "text", "json")
+	return cmd
+}

@@ -1,0 +1,115 @@
+// Package access has the commands about logins, tokens, secrets, trust and the port of a manager.
+package access
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+)
+
+// LoginCommand returns roboconf login.
+func LoginCommand(s cli.Streams) *cobra.Command {
+	var l client.Login
+	cmd := &cobra.Command{
+		Use:   "login ADDRESS --at ENVIRONMENT",
+		Short: "Use the manager of an environment by its address and a token",
+		Long: "Asks for a token, or reads it from the standard input, tries it, and stores it encrypted for your user.\n" +
+			"From then on, commands and the workbench reach the environment of this folder there, without SSH.\n" +
+			"Outside of the folder of an application, the login is for commands that name applications by name.\n" +
+			"A CI job can set ROBOCONF_MANAGER, ROBOCONF_TOKEN and ROBOCONF_FINGERPRINT instead.",
+		Example: "  roboconf login https://ops.example.org:8443 --at staging",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			n, err := namedByFlags(cmd)
+			if err != nil {
+				return err
+			}
+			address, err := client.ParseAddress(args[0])
+			if err != nil {
+				return err
+			}
+			l.Address, l.Fingerprint = address.String(), cmp.Or(l.Fingerprint, os.Getenv(api.FingerprintVariable))
+			if l.Token, err = cli.ReadSecret(cmd.Context(), s, "token"); err != nil {
+				return err
+			}
+			return logIn(cmd, s, n, l)
+		},
+	}
+	cmd.Flags().StringVar(&l.Fingerprint, "fingerprint", "",
+		"accept only the certificate with this fingerprint, which roboconf token add prints")
+	reach.AddHostFlags(cmd, "the environment of that manager")
+	return cmd
+}
+
+// logIn stores a login if the manager accepts it.
+func logIn(cmd *cobra.Command, s cli.Streams, n remote.Named, l client.Login) error {
+	m, err := remote.OpenManager(l, n)
+	if err != nil {
+		return err
+	}
+	defer m.Close()
+	g, _, err := m.Verify(cmd.Context())
+	if err == nil {
+		err = reach.Logins.Set(n, l)
+	}
+	if err != nil {
+		return err
+	}
+	s.Say("logged in to %s at %s as %s, with the role %s, until %s",
+		n.Environment, l.Address, g.Name, g.Role, g.Expires.Local().Format(time.DateTime))
+	if os.Getenv(api.ManagerVariable) != "" {
+		s.Say("warning: commands do not use this login while %s is set", api.ManagerVariable)
+	}
+	if err := client.Post(cmd.Context(), m.Client(), api.GetPing, api.None{}); err != nil && n.Dir != "" {
+		s.Say("warning: %v", err)
+	}
+	return nil
+}
+
+// LogoutCommand returns roboconf logout.
+func LogoutCommand(s cli.Streams) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "logout --at ENVIRONMENT",
+		Short:   "Delete the token that roboconf login has stored",
+		Long:    "Deletes the login from this host. The token stays valid until it expires or is removed.",
+		Example: "  roboconf logout --at staging",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			n, err := namedByFlags(cmd)
+			if err == nil {
+				err = reach.Logins.Remove(n)
+			}
+			if errors.Is(err, secret.ErrNone) {
+				return fmt.Errorf("there is no login for %s here; run this where you logged in", n.Environment)
+			} else if err == nil {
+				s.Say("logged out of %s", n.Environment)
+			}
+			return err
+		},
+	}
+	reach.AddHostFlags(cmd, "the environment")
+	return cmd
+}
+
+// namedByFlags returns what a login is for.
+func namedByFlags(cmd *cobra.Command) (remote.Named, error) {
+	n := reach.NamedBy(cmp.Or(reach.SiteFlag(cmd).Value.String(), appdir.Current()))
+	if n.Environment = cmd.Flags().Lookup("at").Value.String(); n.Environment == "" {
+		return n, errors.New("name the environment with --at")
+	} else if n.Name != "" {
+		return n, fmt.Errorf("%s is not the folder of an application", n.Name)
+	}
+	return n, nil
+}

@@ -1,0 +1,116 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+type openOptions struct {
+	site, role, view string
+	print, direct    bool
+}
+
+// OpenCommand returns roboconf open.
+func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var o openOptions
+	cmd := &cobra.Command{
+		Use:   "open [DIR|NAME] [PATH]",
+		Short: "Show a deployment in the browser",
+		Long: "Opens the console of the manager, at the instance with PATH if one is given. The link logs one browser in\n" +
+			"for 12 hours. It works once, within 10 minutes. A reader's link only shows this application.\n" +
+			"A manager on another host is reached through a tunnel until Ctrl-C, and opens no port for that.",
+		Example: "  roboconf open\n  roboconf open /back/mysql --view logs --at staging\n" +
+			"  roboconf open --role reader --print",
+		Args: cobra.MaximumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 1 || len(args) > 0 && !strings.HasPrefix(args[0], "/") {
+				return fmt.Errorf("%q names no application; name one, then at most one instance, such as /vm/server", args[0])
+			}
+			return o.run(cmd.Context(), s, h, strings.Join(args, ""))
+		},
+	}
+	appdir.AddSite(cmd, &o.site)
+	roleFlag(cmd, &o.role, "", "reader, operator or author (default: author, or less if your token allows less)")
+	views := wordsOf(api.ConsoleViews())
+	cmd.Flags().StringVar(&o.view, "view", "", "begin with this view: "+strings.Join(views, ", "))
+	cli.CompleteWords(cmd, "view", views...)
+	cmd.Flags().BoolVar(&o.print, "print", false, "only print the link")
+	cmd.Flags().BoolVar(&o.direct, "direct", false, "use the port of manager.listen instead of SSH, for a link to pass on")
+	return cmd
+}
+
+func wordsOf[T ~string](values []T) (words []string) {
+	for _, v := range values {
+		words = append(words, string(v))
+	}
+	return words
+}
+
+func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
+	if views := wordsOf(api.ConsoleViews()); o.view != "" && !slices.Contains(views, o.view) {
+		return fmt.Errorf("unknown view %q: use one of %s", o.view, strings.Join(views, ", "))
+	}
+	d, err := h.Site(ctx, o.site)
+	if err == nil && path != "" {
+		_, err = client.Get(ctx, d.Client, api.GetWhy, api.PathQuery{Path: path}) // it refuses an unknown path
+	}
+	if err != nil {
+		return err
+	}
+	link, tunnel, err := o.link(ctx, d)
+	if err != nil {
+		return err
+	}
+	url := api.ConsolePage{Application: d.Name, Path: path, View: api.ConsoleView(o.view)}.URL(link)
+	if _, err := fmt.Fprintln(s.Out, url); err != nil {
+		return err
+	}
+	sayFingerprint(s, link.Fingerprint)
+	if !o.print && cli.Browse(url) != nil {
+		s.Tell("no browser could be started: open the link yourself; it works once, within 10 minutes")
+	}
+	if tunnel == nil {
+		return nil
+	}
+	s.Tell("the console is reached through a tunnel until you press Ctrl-C")
+	if err := tunnel.Wait(); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+// link returns a new link, and its tunnel if it needs one.
+func (o openOptions) link(
+	ctx context.Context, d reach.Deployed,
+) (link api.Credential, tunnel *client.Tunnel, err error) {
+	q := api.LinkRequest{Role: roleOf(o.role), Tunnel: d.Remote != nil && !o.direct}
+	if d.Remote != nil && o.direct {
+		if l, err := client.Get(ctx, d.Client, api.GetListen, api.None{}); err == nil && l.Listen == "" {
+			return link, nil, errors.New("the manager has no port: set manager.listen in the environment, and push")
+		}
+	}
+	if link, err = client.Get(ctx, d.Client, api.PostLink, q); err != nil || !q.Tunnel {
+		return link, nil, err
+	}
+	if tunnel, err = d.OpenTunnel(ctx); err == nil {
+		link.Address = tunnel.Address
+	}
+	return link, tunnel, err
+}
+
+func sayFingerprint(s cli.Streams, fingerprint string) {
+	if fingerprint != "" {
+		s.Tell("the manager made its own certificate, so browsers warn; its fingerprint is %s", fingerprint)
+	}
+}

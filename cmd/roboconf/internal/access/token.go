@@ -1,0 +1,151 @@
+package access
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+const rolesHelp = "A reader looks. An operator also starts, stops and promotes. An author also applies files. An admin\n" +
+	"also destroys, opens shells and makes tokens."
+
+// TokenCommand returns roboconf token.
+func TokenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "token",
+		Short: "Let colleagues and CI jobs use a manager",
+		Long:  "A token lets a browser, a command or a script use a manager over TCP.\n" + rolesHelp,
+	}
+	cmd.AddCommand(tokenAddCommand(s, h), tokenListCommand(s, h), tokenRemoveCommand(s, h))
+	return cmd
+}
+
+func roleFlag(cmd *cobra.Command, to *string, value api.Role, usage string) {
+	cmd.Flags().StringVar(to, "role", string(value), usage)
+	cli.CompleteWords(cmd, "role", wordsOf(api.Roles())...)
+}
+
+// roleOf returns the role that a user means. The manager refuses unknown ones.
+func roleOf(typed string) api.Role {
+	if typed = strings.ToLower(typed); typed == "administrator" {
+		return api.Admin
+	}
+	return api.Role(typed)
+}
+
+func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var q api.TokenRequest
+	var role, format string
+	cmd := &cobra.Command{
+		Use:   "add NAME",
+		Short: "Make a token, and print it once",
+		Long: "Prints a new token. The manager only keeps its hash. Without manager.listen, it begins to listen on\n" +
+			"loopback.\n" + rolesHelp,
+		Example: "  roboconf token add ci --role author --expires 90d --at staging",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			d, err := h.SiteToChange(cmd, s)
+			if err != nil {
+				return err
+			}
+			q.Name, q.Role = args[0], roleOf(role)
+			c, err := client.Get(cmd.Context(), d.Client, api.PostToken, q)
+			if err != nil {
+				return err
+			}
+			if format == "json" {
+				return cli.WriteJSON(s.Out, c, "")
+			}
+			s.Tell("the token %s has the role %s at %s until %s; it is not shown again",
+				c.Name, c.Role, c.Address, c.Expires.Local().Format(time.DateTime))
+			if strings.HasPrefix(c.Address, "http:") {
+				s.Tell("only the host of the manager reaches that address; see roboconf manage listen --help")
+			}
+			sayFingerprint(s, c.Fingerprint)
+			_, err = fmt.Fprintln(s.Out, c.Secret)
+			return err
+		},
+	}
+	appdir.AddSite(cmd, new(string))
+	roleFlag(cmd, &role, api.Reader, "reader, operator, author or admin")
+	cmd.Flags().StringVar(&q.Expires, "expires", "30d", "how long the token is valid")
+	cmd.Flags().BoolVar(&q.Only, "only", false, "for a reader: show no other application of this manager")
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var site, format string
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List the tokens, and the users who logged in by a link",
+		Args:  cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			d, err := h.Site(cmd.Context(), site)
+			if err != nil {
+				return err
+			}
+			list, err := client.Get(cmd.Context(), d.Client, api.GetTokens, api.None{})
+			switch {
+			case err != nil:
+				return err
+			case format == "json":
+				return cli.WriteJSON(s.Out, list, "")
+			case len(list) == 0:
+				s.Tell("there is no token")
+				return nil
+			}
+			return writeTokens(s, list)
+		},
+	}
+	appdir.AddSite(cmd, &site)
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+func writeTokens(s cli.Streams, list []api.Token) error {
+	table := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NAME\tKIND\tROLE\tAPPLICATION\tSESSIONS\tEXPIRES")
+	for _, t := range list {
+		kind, expires := "token", t.Expires.Local().Format(time.DateTime)
+		if t.Link {
+			kind = "link"
+		}
+		if time.Now().After(t.Expires) {
+			expires += " (expired)"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
+			s.Clean(t.Name), kind, s.Clean(string(t.Role)), s.Clean(cmp.Or(t.Application, "all")), t.Sessions, expires)
+	}
+	return table.Flush()
+}
+
+func tokenRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "remove NAME...",
+		Short: "Remove tokens, and log their browsers out at once",
+		Args:  cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			d, err := h.SiteToChange(cmd, s)
+			if err == nil {
+				err = client.Post(cmd.Context(), d.Client, api.PostTokenRemoval, api.NamesRequest{Names: args})
+			}
+			if err == nil {
+				s.Tell("no more access for %s", strings.Join(args, ", "))
+			}
+			return err
+		},
+	}
+	appdir.AddSite(cmd, new(string))
+	return cmd
+}

@@ -1,0 +1,34 @@
+package appdir
+
+import (
+	"cmp"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+func CompleteEnvironmentName(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+	if len(args) > 0 {
+		return nil, cobra.ShellCompDirectiveFilterDirs
+	}
+	return environment.List(Current()), cobra.ShellCompDirectiveNoFileComp
+}
+
+// AddSite adds --site to a command whose arguments do not name the application.
+func AddSite(cmd *cobra.Command, to *string) {
+	cmd.Flags().StringVar(to, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+}
+
+// CompleteEnvironments completes a flag with the environments of the application.
+func CompleteEnvironments(cmd *cobra.Command, flag string) {
+	if err := cmd.RegisterFlagCompletionFunc(flag, func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		dir := Of(args)
+		if named := cmd.Flags().Lookup("site"); named != nil {
+			dir = cmp.Or(named.Value.String(), dir)
+		}
+		return environment.List(dir), cobra.ShellCompDirectiveNoFileComp
+	}); err != nil {
+		panic(err) // the flag exists
+	}
+}

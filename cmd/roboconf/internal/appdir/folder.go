@@ -1,0 +1,99 @@
+// Package appdir finds the folder of the application that a command means, and names it in advised commands.
+package appdir
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// Current returns the application that a command means by default: the current folder, the one that it is part
+// of, such as "../.." in a recipe, or the model of the project that it is part of.
+func Current() string {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "."
+	}
+	for up := "."; ; up, dir = filepath.Join(up, ".."), filepath.Dir(dir) {
+		if model := workspace.ModelOf(up); IsRegular(filepath.Join(model, "descriptor", "application.properties")) {
+			return model
+		}
+		if dir == filepath.Dir(dir) || up == "." && HasGraphFile(".") {
+			return "."
+		}
+	}
+}
+
+// HasGraphFile reports whether a folder has a graph, as a reusable recipe does. A project may have a folder graph for
+// its own code.
+func HasGraphFile(dir string) bool {
+	found, err := filepath.Glob(filepath.Join(dir, "graph", "*.graph"))
+	return err == nil && len(found) > 0
+}
+
+// ModelOf replaces the root of a project by its model, in an argument that names an application.
+func ModelOf(reference string) string {
+	dir, environment := deployment.SplitReference(reference)
+	if model := workspace.ModelOf(dir); model != dir {
+		return deployment.In(model, environment)
+	}
+	return reference
+}
+
+// OrCurrent returns the folders that a user named, or the current one.
+func OrCurrent(args []string) []string {
+	if len(args) == 0 {
+		return []string{Current()}
+	}
+	dirs := make([]string, len(args))
+	for i, arg := range args {
+		dirs[i] = ModelOf(arg)
+	}
+	return dirs
+}
+
+// Of returns the folder that a user named, or the current one.
+func Of(args []string) string { return OrCurrent(args)[0] }
+
+// IsApplication reports whether a folder has the parts of an application.
+func IsApplication(dir string) bool {
+	dir = workspace.ModelOf(dir)
+	return CheckFolder(filepath.Join(dir, "graph")) == nil || CheckFolder(filepath.Join(dir, "descriptor")) == nil
+}
+
+func IsRegular(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// CheckFolder returns an error if dir cannot be the folder of an application.
+func CheckFolder(dir string) error {
+	info, err := os.Stat(dir)
+	if err != nil {
+		return fmt.Errorf("open %s: %w", dir, cli.Cause(err))
+	}
+	if !info.IsDir() {
+		advice := "use the folder that contains descriptor/ and graph/"
+		if ext := filepath.Ext(dir); ext == ".yaml" || ext == ".yml" {
+			advice = "if it is a Compose file, create the model of its project: roboconf init --from " + shellword.File(dir)
+		}
+		return fmt.Errorf("open %s: it is a file; %s", dir, advice)
+	}
+	return nil
+}
+
+func HasProcfile(dir string) bool {
+	return IsRegular(filepath.Join(dir, "Procfile")) || IsRegular(filepath.Join(dir, "src", "Procfile"))
+}
+
+// SameFolder reports whether two paths lead to the same folder, also through links.
+func SameFolder(a, b string) bool {
+	x, errA := os.Stat(a)
+	y, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(x, y)
+}

@@ -1,0 +1,73 @@
+package appfiles
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator/scenario"
+)
+
+// WarnOfEvent says that no rule reacts to an event that the user raises. That is no error, because a probe can raise
+// such an event too.
+func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
+	awaited, measured := manager.Events(scripts)
+	if slices.Contains(awaited, event) {
+		return
+	}
+	if name, found := ruleReading(scripts, event); found {
+		s.Tell("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
+		return
+	}
+	candidates, hint := awaited, ""
+	known := slices.Contains(measured, event) || rule.Raised(event)
+	if !known {
+		candidates = slices.Compact(slices.Sorted(slices.Values(slices.Concat(awaited, measured))))
+	}
+	if similar := near.Names(event, candidates); len(similar) > 0 {
+		hint = "; " + diag.DidYouMean(similar).In(s.Language())
+	} else if len(awaited) > 0 {
+		hint = "; " + locale.In(s.Language(), awaitedText, strings.Join(awaited, ", "))
+	}
+	if known {
+		s.Tell("warning: no rule waits for the event %s%s", event, hint)
+	} else {
+		s.Tell("warning: no rule or probe knows the event %s, so nothing happens%s", event, hint)
+	}
+}
+
+// ruleReading returns a rule that has a name as a quantity, or as an event, also after the word all.
+func ruleReading(scripts []model.Script, name string) (string, bool) {
+	for _, script := range scripts {
+		if !strings.HasSuffix(script.Name, ".drl") {
+			continue
+		}
+		f := rule.Parse(script.Name, script.Text)
+		if f.Loadable() && (slices.ContainsFunc(f.Awaited, func(w rule.Word) bool { return w.Text == name }) ||
+			slices.ContainsFunc(f.Readings, func(r rule.Reading) bool { return r.Quantity.Text == name })) {
+			return f.Rule.Name.Text, true
+		}
+	}
+	return "", false
+}
+
+const awaitedText i18n.Text = "the rules wait for %s"
+
+// WarnOfEvents is WarnOfEvent for each event that a scenario raises.
+func WarnOfEvents(s cli.Streams, scripts []model.Script, story *scenario.Story) {
+	seen := map[string]bool{}
+	for _, a := range story.Acts {
+		do, _ := a.Step.(scenario.Do)
+		if raise, is := do.Op.(manager.Raise); is && !seen[raise.Event] {
+			seen[raise.Event] = true
+			WarnOfEvent(s, scripts, raise.Event)
+		}
+	}
+}

@@ -1,0 +1,169 @@
+// Package appfiles reads the files of an application for a command, and prints their problems.
+package appfiles
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/readahead"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/profile"
+	"github.com/roboconf/workbench/simulator/scenario"
+)
+
+// onlyProcfile returns an error with the next steps if a folder has a Procfile, and no model yet.
+func onlyProcfile(dir string) error {
+	_, procfile := os.Stat(filepath.Join(dir, packages.Procfile))
+	if _, graph := os.Stat(filepath.Join(dir, "graph")); procfile != nil || graph == nil {
+		return nil
+	}
+	return fmt.Errorf("%s has a Procfile, but is no application yet; run there: roboconf init", dir)
+}
+
+// Read loads an application as far as possible, and prints the number of severe problems to the standard error.
+func Read(s cli.Streams, dir string) (*model.Application, error) {
+	if err := appdir.CheckFolder(dir); err != nil {
+		return nil, err
+	}
+	return ReadFS(s, dir, os.DirFS(workspace.ProjectOf(dir)))
+}
+
+func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) {
+	result, problems := check.Dir(files, load.Options{})
+	if check.Blocked(problems) {
+		s.Say("%s: %s; see roboconf check. The output may be incomplete", dir, report.Count(problems, diag.English))
+	}
+	if !result.HasGraph {
+		return nil, fmt.Errorf("read %s: it has no graph; see roboconf check", dir)
+	}
+	return result.App, nil
+}
+
+func ParseStory(ctx context.Context, s cli.Streams, file string) (*scenario.Story, error) {
+	text, _, err := cli.ReadText(ctx, s, file)
+	if err != nil {
+		return nil, err
+	}
+	return scenario.Parse(file, text)
+}
+
+// Runnable loads an application without severe problems (DIA-1), its profile and the limits of its rules.
+func Runnable(s cli.Streams, dir string) (*model.Application, simulator.Options, error) {
+	return RunnableWarning(s, dir, func(p diag.Problem) bool { return p.Code == diag.XProfileName })
+}
+
+// RunnableWarning is runnable with a choice of the problems that it prints.
+func RunnableWarning(
+	s cli.Streams, dir string, shown func(diag.Problem) bool,
+) (*model.Application, simulator.Options, error) {
+	if err := appdir.CheckFolder(dir); err != nil {
+		return nil, simulator.Options{}, err
+	}
+	project := workspace.ProjectOf(dir)
+	files := readahead.Open(project)
+	defer files.Close()
+	result, problems := check.Dir(files, load.Options{})
+	if check.Blocked(problems) || !result.HasGraph {
+		return nil, simulator.Options{}, cmp.Or(onlyProcfile(dir), fmt.Errorf(
+			"run %s: it has %s; fix them first, see roboconf check %s", dir, report.Count(problems, diag.English), shellword.File(dir)))
+	}
+	warnOf(s, project, problems, shown)
+	p, err := ReadProfile(project)
+	if p == nil && err == nil {
+		p, err = ReadProfile(dir) // a model may have its own
+	}
+	if err != nil {
+		return nil, simulator.Options{}, err
+	}
+	limits, err := ReadLimits(project)
+	return result.App, simulator.Options{Profile: p, Limits: limits, Targets: defaultTargets(files, result.App)}, err
+}
+
+// defaultTargets returns the properties of the default target of each component.
+func defaultTargets(files fs.FS, app *model.Application) map[string]map[string]string {
+	all := map[string]map[string]string{}
+	targets, _ := template.Targets(files, app.Graph) // a simulation needs none, and check reports invalid ones
+	for _, t := range targets {
+		if t.Default {
+			all[t.Component] = t.Properties()
+		}
+	}
+	return all
+}
+
+// ReadLimits returns the limits of rules that the preferences of an application set.
+func ReadLimits(dir string) (manager.SetLimits, error) {
+	p, err := preferences.Read(dir)
+	if err != nil {
+		return manager.SetLimits{}, err
+	}
+	limits, _, err := p.Limits()
+	return limits, err
+}
+
+// ReadProfile reads the durations of simulated recipes; nil if there is no profile.
+func ReadProfile(dir string) (*profile.Profile, error) {
+	file := filepath.Join(dir, ".roboconf", "profile")
+	text, _, err := textfile.ReadFile(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case err != nil:
+		return nil, fmt.Errorf("read %s: %w", file, cli.Cause(err))
+	}
+	return profile.Parse(file, text)
+}
+
+// warnOf prints some of the problems that do not prevent a simulation, but can change its result.
+func warnOf(s cli.Streams, dir string, problems []diag.Problem, shown func(diag.Problem) bool) {
+	for _, p := range problems {
+		if !shown(p) {
+			continue
+		}
+		p.Place.File = filepath.ToSlash(filepath.Join(dir, p.Place.File))
+		s.Say("%s", p.Text(s.Language()))
+		for _, fix := range p.Fixes {
+			s.Say("  %s", fix.Title.In(s.Language()))
+		}
+	}
+}
+
+// Template prints the severe findings of an application that cannot be run, and returns an error then. The
+// template is nil if it could not be read.
+func Template(s cli.Streams, dir, shownDir string) (*template.Template, error) {
+	t, err := template.Read(workspace.ProjectOf(dir))
+	refused, is := errors.AsType[*template.Refused](err)
+	if !is {
+		return t, nil // the server reports other errors
+	}
+	if err := onlyProcfile(dir); err != nil {
+		return nil, err
+	}
+	for _, p := range refused.Problems {
+		if check.Blocks(p) {
+			s.Say("%s", p.Text(s.Language()))
+		}
+	}
+	return nil, fmt.Errorf("run %s: it has %s; fix them first, see %s", dir,
+		report.Count(refused.Problems, s.Language()),
+		appdir.SelectorOf(cmp.Or(shownDir, dir), "").Command("check"))
+}

@@ -1,0 +1,265 @@
+// Package authoring has the commands that check, show and change the files of an application.
+package authoring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model/decl"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/load"
+)
+
+type checkOptions struct {
+	format string
+	strict bool
+	recipe bool
+	fix    bool
+	dryRun bool
+	watch  bool
+	byCode bool
+	all    bool
+	level  string
+	codes  []string
+	max    int
+
+	only []diag.Code // parsed codes
+}
+
+// levels are the values of --level.
+var levels = map[string]diag.Level{
+	diag.Severe.String(): diag.Severe, diag.Warning.String(): diag.Warning, diag.Hint.String(): diag.Hint,
+}
+
+const checkLong = `Checks application folders and prints all findings. A folder without a descriptor is checked as a reusable recipe.
+A folder that only contains applications, at any depth, stands for all of them. Applications that are checked together
+know each other: the exports of one can satisfy the external imports of another. If Puppet is installed, manifests are
+checked with "puppet parser validate". An application can configure its checks in .roboconf/check.
+
+--level, --code and --max only filter the output: the exit code and the totals count all findings.
+--fix does not change files that are read-only, or that another program changes at the same time.
+--format github prints annotations for GitHub, with paths relative to GITHUB_WORKSPACE. GitHub shows at most 10 errors,
+10 warnings and 10 notices per step, so the most severe findings come first and the others are only in the log.
+
+Exit code: 0 no severe finding, 1 severe findings (with --strict: or warnings), 2 the check could not run.`
+
+// CheckCommand returns roboconf check.
+func CheckCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var o checkOptions
+	cmd := &cobra.Command{
+		Use:   "check [--format text|json|sarif|github] [--strict] [--fix] [--watch] [DIR...]",
+		Short: "Check applications for problems",
+		Long:  checkLong,
+		Example: "  roboconf check samples/lamp\n  roboconf check --format sarif . > findings.sarif\n" +
+			"  roboconf check --fix --code X_TRAILING_BLANKS --dry-run . | patch -p1\n  roboconf check --watch .",
+		Args: cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, h, appdir.OrCurrent(args))
+		},
+	}
+	o.flags(cmd, s)
+	return cmd
+}
+
+func (o *checkOptions) flags(cmd *cobra.Command, s cli.Streams) {
+	f := cmd.Flags()
+	cli.FormatFlag(cmd, &o.format, "text, json (one line per folder), sarif (2.1.0) or github (annotations)",
+		"text", "json", "sarif", "github")
+	f.BoolVar(&o.strict, "strict", false, "reject the syntax of version 0.1, warn about non-portable constructs, fail on warnings")
+	f.BoolVar(&o.recipe, "recipe", false, "check the folders as reusable recipes, even with a descriptor")
+	f.BoolVar(&o.fix, "fix", false, "apply all automatic fixes, then check again; with --code, only fixes for these codes")
+	f.BoolVar(&o.dryRun, "dry-run", false, "with --fix: print the changes as a patch, and change nothing")
+	f.BoolVar(&o.watch, "watch", false, "check again when a file changes, until Ctrl-C; the exit code is that of the last check")
+	f.BoolVar(&o.byCode, "by-code", false, "text: sort by code")
+	f.BoolVar(&o.all, "all", false, "text: show all findings, even many with the same code")
+	f.StringVar(&o.level, "level", diag.Hint.String(), "lowest level to show: severe, warning or hint")
+	f.StringSliceVar(&o.codes, "code", nil, "show only findings with these codes")
+	f.IntVar(&o.max, "max", 0, "show at most this number of findings, the most severe first (0: no limit)")
+	cli.CompleteWords(cmd, "level", "severe", "warning", "hint")
+	err := cmd.RegisterFlagCompletionFunc("code", func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
+		return completeCodes(nil, begun, s.Language()), cobra.ShellCompDirectiveNoFileComp
+	})
+	if err != nil {
+		panic(err) // the flag was just defined
+	}
+}
+
+func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dirs []string) error {
+	if err := o.validate(); err != nil {
+		return err
+	}
+	g, err := o.gather(ctx, dirs)
+	if err != nil {
+		return err
+	}
+	if o.fix {
+		if err := o.applyFixes(ctx, s, g); err != nil {
+			return err
+		}
+	}
+	for _, dir := range dirs {
+		projects.TellIfOutdated(ctx, s, dir)
+	}
+	if o.watch {
+		return o.follow(ctx, s, h, g, g.Watch(ctx))
+	}
+	all, err := cli.Interruptible(ctx, g.Check)
+	if err != nil {
+		return err
+	}
+	if !o.dryRun {
+		if err := o.report(s, h, all); err != nil {
+			return err
+		}
+	}
+	return o.verdict(all)
+}
+
+// gather returns a checker for the applications in the folders.
+func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker.Checker, error) {
+	all, err := applications(ctx, dirs)
+	if err != nil {
+		return nil, err
+	}
+	return checker.New(ctx, all, load.Options{Options: decl.Options{Strict: o.strict}, Recipe: o.recipe})
+}
+
+func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, g *checker.Checker) error {
+	if _, err := cli.Interruptible(ctx, g.Check); err != nil {
+		return err
+	}
+	return g.Fix(ctx, checker.FixOptions{
+		Codes: o.only, DryRun: o.dryRun, Patch: s.Out, Language: s.Language(), Progress: s.Report,
+	})
+}
+
+// report prints the findings of all folders in the requested format.
+func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result) error {
+	all = checker.Filter{Level: levels[o.level], Codes: o.only, Max: o.max}.Apply(all)
+	p := printer(s)
+	p.ByCode, p.Fold, p.Fixed, p.Max = o.byCode, !o.all && len(o.only) == 0, o.fix, o.max
+	switch o.format {
+	case "github":
+		return p.GitHub(all)
+	case "sarif":
+		code := cli.ExitFine
+		if o.verdict(all) != nil {
+			code = cli.ExitProblems
+		}
+		return cli.WriteJSON(s.Out, report.SARIF(all, p.Language, h.Version, code), "  ")
+	case "json":
+		for _, c := range all {
+			if err := cli.WriteJSON(s.Out, report.JSON(c, p.Language), ""); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	return p.Text(all)
+}
+
+// printer returns a printer of findings that writes to the streams.
+func printer(s cli.Streams) report.Printer {
+	return report.Printer{
+		Out: s.Out, Say: s.Say, Language: s.Language(), Width: cli.TerminalWidth(s.Out),
+		Bold: s.Bold, Paint: s.Styles().Excerpt,
+	}
+}
+
+// validate rejects options that cannot be combined, and parses the others.
+func (o *checkOptions) validate() error {
+	if _, known := levels[o.level]; !known {
+		return fmt.Errorf("unknown level %q: use one of %s", o.level, strings.Join(slices.Sorted(maps.Keys(levels)), ", "))
+	}
+	for _, word := range o.codes {
+		code, err := findCode(word)
+		if err != nil {
+			return err
+		}
+		o.only = append(o.only, code)
+	}
+	switch {
+	case o.max < 0:
+		return fmt.Errorf("--max %d: use a positive number, or 0 for no limit", o.max)
+	case o.dryRun && !o.fix:
+		return errors.New("--dry-run needs --fix")
+	case o.watch && o.fix:
+		return errors.New("--watch and --fix cannot be used together, because files would change while you edit them; run --fix first")
+	case o.watch && o.format != "text" && o.format != "json":
+		return fmt.Errorf("--watch prints several reports, but %s allows only one; use text or json", o.format)
+	case o.dryRun && o.format != "text":
+		return fmt.Errorf("--dry-run prints a patch, not %s: remove --format", o.format)
+	}
+	return nil
+}
+
+// verdict returns an error if there are findings that must fail the command (DIA-53), shown or not.
+func (o checkOptions) verdict(all []checker.Result) error {
+	for _, c := range all {
+		if diag.Has(c.Problems, o.failing()) {
+			return cli.ErrProblems
+		}
+	}
+	return nil
+}
+
+// failing returns the lowest level that makes the command fail (DIA-53).
+func (o checkOptions) failing() diag.Level {
+	if o.strict {
+		return diag.Warning
+	}
+	return diag.Severe
+}
+
+// applications returns the folders to check. A folder that is not an application is replaced by all applications
+// below it.
+func applications(ctx context.Context, dirs []string) (all []string, err error) {
+	for _, dir := range dirs {
+		if err := appdir.CheckFolder(dir); err != nil {
+			return nil, err
+		}
+		below := []string{workspace.ProjectOf(dir)}
+		if !looksLikeApplication(dir) {
+			found, err := cli.Interruptible(ctx, func() []string {
+				found, _ := workspace.Discover(dir) // the folder itself can be read
+				return found
+			})
+			if err != nil {
+				return nil, err
+			}
+			if len(found) > 0 {
+				below = found
+			}
+		}
+		for _, one := range below {
+			if !slices.Contains(all, one) {
+				all = append(all, one)
+			}
+		}
+	}
+	return all, nil
+}
+
+// looksLikeApplication reports whether a folder has one of the subfolders of an application, even if it is empty or
+// incomplete.
+func looksLikeApplication(dir string) bool {
+	return slices.ContainsFunc([]string{"graph", "descriptor", "instances", "src/main/model"}, func(name string) bool {
+		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(name)))
+		return err == nil && info.IsDir()
+	})
+}

@@ -1,0 +1,58 @@
+package authoring
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/editor/watch"
+)
+
+// clearScreen clears the terminal, including the scrollback.
+const clearScreen = "\x1b[H\x1b[2J\x1b[3J"
+
+// follow checks at each value of looks, and prints only changed results. It returns the verdict of the last check.
+func (o checkOptions) follow(
+	ctx context.Context, s cli.Streams, h *reach.Host, g *checker.Checker, looks <-chan watch.Look,
+) error {
+	all, err := cli.Interruptible(ctx, g.Check)
+	if err != nil {
+		return err
+	}
+	if err := o.report(s, h, all); err != nil {
+		return err
+	}
+	s.Tell("watching for changes; press Ctrl-C to stop")
+	polling := "" // why changes may be detected late
+	for {
+		select {
+		case <-ctx.Done():
+			return o.verdict(all)
+		case look, open := <-looks:
+			if !open {
+				return o.verdict(all)
+			}
+			if look.Polling != "" && look.Polling != polling {
+				s.Say("%s", look.Polling)
+			}
+			polling = look.Polling
+		}
+		now, err := cli.Interruptible(ctx, g.Check)
+		if err != nil {
+			return o.verdict(all) // interrupted
+		}
+		if checker.Same(all, now) {
+			continue
+		}
+		if cli.IsTerminal(s.Out) {
+			fmt.Fprint(s.Out, clearScreen)
+		}
+		if err := o.report(s, h, now); err != nil {
+			return err
+		}
+		s.Say("%s", checker.Difference(s.Language(), all, now))
+		all = now
+	}
+}

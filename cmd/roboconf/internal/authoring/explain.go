@@ -1,0 +1,99 @@
+package authoring
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/near"
+)
+
+type explainOptions struct{ format string }
+
+// explainers print explanations of codes, by name of the format. Without codes, they print the list of all codes.
+var explainers = map[string]func(s cli.Streams, codes []diag.Code) error{
+	"text":     func(s cli.Streams, codes []diag.Code) error { return printer(s).Explain(codes) },
+	"json":     explainJSON,
+	"markdown": func(s cli.Streams, codes []diag.Code) error { return printer(s).ExplainMarkdown(codes) },
+}
+
+// ExplainCommand returns roboconf explain.
+func ExplainCommand(s cli.Streams) *cobra.Command {
+	var o explainOptions
+	cmd := &cobra.Command{
+		Use:   "explain [--format text|json|markdown] [CODE...]",
+		Short: "Explain findings, with examples",
+		Long: "Explains what a finding means, why it matters and how to fix it, with a wrong and a correct example.\n" +
+			"The wrong example is really checked: the output shows what roboconf check reports for it.\n" +
+			"Without a code, lists all codes.",
+		Example: "  roboconf explain RM_UNRESOLVABLE_VARIABLE\n  roboconf explain --lang fr x_trailing_comma",
+		RunE: func(_ *cobra.Command, args []string) error {
+			return o.run(s, args)
+		},
+		ValidArgsFunction: func(_ *cobra.Command, given []string, begun string) ([]string, cobra.ShellCompDirective) {
+			return completeCodes(given, begun, s.Language()), cobra.ShellCompDirectiveNoFileComp
+		},
+	}
+	cli.FormatFlag(cmd, &o.format, "text, json (one line per code) or markdown", "text", "json", "markdown")
+	return cmd
+}
+
+func (o explainOptions) run(s cli.Streams, args []string) error {
+	codes := make([]diag.Code, len(args))
+	for i, word := range args {
+		code, err := findCode(word)
+		if err != nil {
+			return err
+		}
+		codes[i] = code
+	}
+	return explainers[o.format](s, codes)
+}
+
+// findCode parses a code in any letter case, with hyphens or underscores.
+func findCode(word string) (diag.Code, error) {
+	code := diag.Code(strings.ToUpper(strings.ReplaceAll(word, "-", "_")))
+	if diag.Known(code) {
+		return code, nil
+	}
+	hint := "roboconf explain lists all codes"
+	if names := near.Names(string(code), codeNames()); len(names) > 0 {
+		hint = diag.DidYouMean(names).String()
+	}
+	return "", fmt.Errorf("unknown code %q: %s", word, hint)
+}
+
+func codeNames() (names []string) {
+	for code := range diag.Codes() {
+		names = append(names, string(code))
+	}
+	return names
+}
+
+// completeCodes returns the completions of a code, with descriptions.
+func completeCodes(given []string, begun string, lang diag.Language) (out []string) {
+	for code := range diag.Codes() {
+		if strings.HasPrefix(string(code), strings.ToUpper(begun)) && !slices.Contains(given, string(code)) {
+			out = append(out, string(code)+"\t"+diag.FirstSentence(code, lang))
+		}
+	}
+	return out
+}
+
+func explainJSON(s cli.Streams, codes []diag.Code) error {
+	brief := len(codes) == 0
+	if brief {
+		codes = slices.Collect(diag.Codes())
+	}
+	for _, code := range codes {
+		if err := cli.WriteJSON(s.Out, report.ExplainJSON(code, s.Language(), brief), ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}

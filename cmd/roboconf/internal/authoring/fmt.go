@@ -1,0 +1,233 @@
+package authoring
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/editor/assist"
+	"github.com/roboconf/workbench/editor/assist/graph"
+	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/packages"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/model/syntax"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+type fmtOptions struct {
+	write bool // -w: write to the files instead of out
+	check bool // only print the names of files that would change
+}
+
+// FmtCommand returns roboconf fmt.
+func FmtCommand(s cli.Streams) *cobra.Command {
+	var o fmtOptions
+	cmd := &cobra.Command{
+		Use:   "fmt [-w] [--check] [PATH...]",
+		Short: "Format the files of applications",
+		Long: "Formats .graph, .instances, .commands, .drl, .measures and .rollout files,\n" +
+			"and the .properties files of descriptors, targets, probes and jobs.\n" +
+			"PATH is a file, a folder (with everything below it), or - for a graph on the standard input.\n" +
+			"Without a flag, prints the result in UTF-8. With --write, each file keeps its encoding; " +
+			"files with syntax errors are not changed.\n" +
+			"The packages of an application are left out.",
+		Example: "  roboconf fmt -w samples/lamp\n  roboconf fmt --check .",
+		Args:    cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, appdir.OrCurrent(args))
+		},
+	}
+	cmd.Flags().BoolVarP(&o.write, "write", "w", false, "write the result to the files")
+	cmd.Flags().BoolVar(&o.check, "check", false, "print the names of files that are not formatted; exit code 1 if there are any")
+	cmd.MarkFlagsMutuallyExclusive("write", "check")
+	return cmd
+}
+
+func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) error {
+	for _, path := range paths {
+		if _, name, packaged := workspace.PackageAround(path); packaged && o.write && path != "-" {
+			return fmt.Errorf("format %s: only roboconf packages changes the files of the package %s", path, name)
+		}
+	}
+	files, err := modelFiles(paths)
+	if err != nil {
+		return err
+	}
+	bad := false
+	for _, file := range files {
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		ok, err := o.one(ctx, s, file)
+		if err != nil {
+			return err
+		}
+		bad = bad || !ok
+	}
+	if bad {
+		return cli.ErrProblems
+	}
+	return nil
+}
+
+// one formats one file; false if it has errors or is not formatted.
+func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, error) {
+	before, form, err := cli.ReadText(ctx, s, file)
+	if err != nil {
+		return false, err
+	}
+	if isModel(file) {
+		if place, broken := firstError(before, s.Language()); broken {
+			s.Say("%s:%s (not formatted)", file, place)
+			return false, nil
+		}
+	}
+	if strings.EqualFold(filepath.Ext(file), rollout.Ext) {
+		if found := rollout.Parse(file, before).Problems; found != nil {
+			at := source.NewLines(before).Position(found[0].Place.Span.Start)
+			s.Say("%s:%s (not formatted)", file,
+				fmt.Sprintf("%d:%d: %s", at.Line, at.Column, found[0].Message(s.Language())))
+			return false, nil
+		}
+	}
+	after := formatter(file)(before)
+	switch {
+	case o.check:
+		if after != before {
+			fmt.Fprintln(s.Out, file)
+		}
+		return after == before, nil
+	case o.write && file != "-":
+		if after == before {
+			return true, nil
+		}
+		data, _ := form.Encode(after)
+		s.Say("formatted %s", file)
+		return true, workspace.ReplaceFile(file, string(data))
+	}
+	_, err = io.WriteString(s.Out, after)
+	return true, err
+}
+
+// firstError returns the first severe problem of a text as "LINE:COLUMN sentence". Such a file is not changed
+// (DSL-31).
+func firstError(text string, lang diag.Language) (string, bool) {
+	tree := syntax.Parse(text)
+	for _, e := range tree.Errors() {
+		p := diag.Problem{Code: e.Code}
+		if p.Level() == diag.Severe {
+			at := tree.Lines().Position(e.Span.Start)
+			return fmt.Sprintf("%d:%d: %s", at.Line, at.Column, p.Message(lang)), true
+		}
+	}
+	return "", false
+}
+
+// isModel reports whether a file is in the language of graph and instances. It is the default for the standard input
+// and unknown extensions.
+func isModel(file string) bool {
+	switch languageOfFile(file).(type) {
+	case nil, graph.Language:
+		return true
+	}
+	return false
+}
+
+func formatter(file string) func(string) string {
+	if l := languageOfFile(file); l != nil {
+		return l.Format
+	}
+	return syntax.Format
+}
+
+// languageOfFile finds the language of a file by the end of its path, because the folder of the application is
+// unknown.
+func languageOfFile(file string) langquery.Language {
+	file = filepath.ToSlash(file)
+	for {
+		if l := assist.Of(file); l != nil {
+			return l
+		}
+		_, rest, below := strings.Cut(file, "/")
+		if !below {
+			return nil
+		}
+		file = rest
+	}
+}
+
+// laidOut are the extensions of the files that can be formatted.
+var laidOut = map[string]bool{
+	".graph": true, ".instances": true, ".commands": true, ".drl": true, ".measures": true, ".rollout": true,
+}
+
+// hasLayout reports whether a file in a folder is formatted. Of .properties files, only those of the model are.
+func hasLayout(file string) bool {
+	ext := strings.ToLower(filepath.Ext(file))
+	return laidOut[ext] || ext == ".properties" && languageOfFile(file) != nil
+}
+
+// modelFiles replaces each folder by its files that can be formatted, sorted, without hidden ones and packages.
+func modelFiles(paths []string) ([]string, error) {
+	var files []string
+	for _, path := range paths {
+		info, err := os.Stat(path)
+		switch {
+		case path == "-":
+			files = append(files, path)
+		case err != nil:
+			return nil, fmt.Errorf("read %s: %w", path, cli.Cause(err))
+		case !info.IsDir():
+			files = append(files, path)
+		default:
+			below, err := filesBelow(path)
+			if err != nil {
+				return nil, err
+			}
+			files = append(files, below...)
+		}
+	}
+	return files, nil
+}
+
+func filesBelow(dir string) ([]string, error) {
+	var files []string
+	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		hidden := textfile.IsHidden(d.Name()) && path != dir
+		switch {
+		case err != nil:
+			return fmt.Errorf("read %s: %w", path, cli.Cause(err))
+		case d.IsDir() && hidden && d.Name() == config.Folder:
+			for _, name := range config.Rollouts(os.DirFS(filepath.Dir(path)), "")[1:] { // those of environments
+				files = append(files, filepath.Join(filepath.Dir(path), name))
+			}
+			return filepath.SkipDir
+		case d.IsDir() && hidden:
+			return filepath.SkipDir
+		case d.IsDir() && path != dir && filepath.Base(filepath.Dir(path)) == packages.Dir:
+			if _, _, packaged := workspace.PackageAround(path); packaged {
+				return filepath.SkipDir
+			}
+			return nil
+		case d.IsDir() || hidden:
+			return nil
+		}
+		if hasLayout(path) {
+			files = append(files, path)
+		}
+		return nil
+	})
+	return files, err
+}

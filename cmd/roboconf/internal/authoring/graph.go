@@ -1,0 +1,80 @@
+package authoring
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/diagram/export"
+	"github.com/roboconf/workbench/diagram/scene"
+)
+
+type graphOptions struct {
+	format, zoom string
+	types, ascii bool
+	width        int
+}
+
+// zooms are the levels of detail, from low to high.
+var zooms = []string{"machines", "names", "details"}
+
+// GraphCommand returns roboconf graph.
+func GraphCommand(s cli.Streams) *cobra.Command {
+	var o graphOptions
+	cmd := &cobra.Command{
+		Use:   "graph [--format svg|png|dot|mermaid|text] [DIR|FILE]",
+		Short: "Draw a diagram of an application",
+		Long: "Draws the instances of an application, each inside its parent, with an arrow from each importer to its exporter.\n" +
+			"Without instances, or with --types, draws the components. FILE is a Compose file (- for the standard input):\n" +
+			"its services are drawn, and no application is created.",
+		Example: "  roboconf graph --format svg samples/lamp > lamp.svg\n  roboconf graph --types samples/lamp\n  roboconf graph compose.yaml",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, appdir.Of(args))
+		},
+	}
+	cmd.Flags().StringVar(&o.format, "format", "text", "svg, png, dot, mermaid or text")
+	cmd.Flags().StringVar(&o.zoom, "zoom", "names", "level of detail: machines, names or details")
+	cmd.Flags().BoolVar(&o.types, "types", false, "draw components instead of instances")
+	cmd.Flags().BoolVar(&o.ascii, "ascii", false, "text: use only ASCII characters")
+	cmd.Flags().IntVar(&o.width, "width", 100, "maximum width in columns (svg, png, text)")
+	cli.CompleteWords(cmd, "format", export.Formats()...)
+	cli.CompleteWords(cmd, "zoom", zooms...)
+	return cmd
+}
+
+func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error {
+	write, err := export.Find(o.format)
+	if err != nil {
+		return err
+	}
+	zoom := slices.Index(zooms, o.zoom)
+	if zoom < 0 {
+		return fmt.Errorf("unknown zoom %q: use one of %s", o.zoom, strings.Join(zooms, ", "))
+	}
+	if o.width < 1 {
+		return fmt.Errorf("draw %s in %d columns: --width must be at least 1", dir, o.width)
+	}
+	if o.format == "png" && cli.IsTerminal(s.Out) {
+		return errors.New("draw a PNG image: a terminal cannot show it; write it to a file with > NAME.png")
+	}
+	app, err := readableAny(ctx, s, dir)
+	if err != nil {
+		return err
+	}
+	if !o.types && len(app.Instances) == 0 {
+		s.Say("%s has no instances: drawing its components", dir)
+		o.types = true
+	}
+	title := cmp.Or(app.Descriptor.DisplayName, app.Descriptor.Name, dir)
+	g := scene.Key{App: app, Types: o.types}.Graph()
+	return write(s.Out, g, export.Options{Title: title, Zoom: diagram.Zoom(zoom), Width: o.width, ASCII: o.ascii})
+}

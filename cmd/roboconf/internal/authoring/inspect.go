@@ -1,0 +1,128 @@
+package authoring
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/resolved"
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+type inspectOptions struct{ format string }
+
+// InspectCommand returns roboconf inspect.
+func InspectCommand(s cli.Streams) *cobra.Command {
+	var o inspectOptions
+	cmd := &cobra.Command{
+		Use:   "inspect [--format text|json] [DIR|FILE]",
+		Short: "Show the resolved model, including everything inherited",
+		Long: "Shows each component with its effective installer, exports, imports, possible children and facets,\n" +
+			"then each instance with the values that it would export. FILE is a Compose file (- for the standard input).",
+		Example: "  roboconf inspect samples/lamp\n  roboconf inspect --format json samples/lamp",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, appdir.Of(args))
+		},
+	}
+	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
+	return cmd
+}
+
+func (o inspectOptions) run(ctx context.Context, s cli.Streams, dir string) error {
+	app, err := readableAny(ctx, s, dir)
+	if err != nil {
+		return err
+	}
+	if o.format == "json" {
+		return cli.WriteJSON(s.Out, resolved.Of(app), "  ")
+	}
+	return writeModel(s, resolved.Of(app))
+}
+
+// readableAny loads a folder like readable, or converts a Compose file in memory; "-" is the standard input.
+func readableAny(ctx context.Context, s cli.Streams, name string) (*model.Application, error) {
+	if info, err := os.Stat(name); name != "-" && (err != nil || info.IsDir()) {
+		return appfiles.Read(s, name)
+	}
+	app, err := projects.ReadCompose(ctx, s, compose.Source{Files: []string{name}}, "")
+	if err != nil {
+		return nil, err
+	}
+	files, err := app.FS()
+	if err != nil {
+		return nil, err
+	}
+	return appfiles.ReadFS(s, name, files)
+}
+
+// writeModel prints the model as text.
+func writeModel(s cli.Streams, v resolved.Model) error {
+	var b strings.Builder
+	for _, name := range sortedKeys(v.Components) {
+		c := v.Components[name]
+		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, name)+" ("+cmp.Or(c.Installer, "no installer")+")",
+			slices.Concat(
+				list("facets", c.Facets), list("children", c.Children), list("imports", importLines(c.Imports)), list("exports", exportLines(c.Exports)))))
+	}
+	if len(v.Instances) > 0 {
+		b.WriteByte('\n')
+	}
+	for _, path := range sortedKeys(v.Instances) {
+		i := v.Instances[path]
+		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, path)+" ("+i.Component+")",
+			list("exports", exportLines(i.Exports))))
+	}
+	_, err := io.WriteString(s.Out, b.String())
+	return err
+}
+
+// list returns a line with a title and items; none without items.
+func list(title string, items []string) []string {
+	if len(items) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%-9s %s", title, strings.Join(items, ", "))}
+}
+
+func importLines(imports []resolved.Import) []string {
+	var lines []string
+	for _, i := range imports {
+		line := i.Name
+		if i.External {
+			line = "external " + line
+		}
+		if i.Optional {
+			line += " (optional)"
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func exportLines(exports map[string]*string) []string {
+	var lines []string
+	for _, name := range sortedKeys(exports) {
+		line := name
+		if value := exports[name]; value != nil {
+			line += " = " + *value
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,182 @@
+package authoring
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/model/packages"
+)
+
+// PackagesCommand returns roboconf packages.
+func PackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var o changeOptions
+	var format string
+	cmd := &cobra.Command{
+		Use:   "packages",
+		Short: "List, show, upgrade, remove and test packages",
+		Long: "Lists the packages of the application, then the other ones that the program has. An application has its own copy of\n" +
+			"each in packages/, so a new program changes none until you upgrade it.",
+		Example: "  roboconf packages\n  roboconf packages show postgresql",
+		Args:    cli.UnknownSubcommand,
+		RunE: func(*cobra.Command, []string) error {
+			d, err := o.openIfAny()
+			if err != nil {
+				return err
+			}
+			return listPackages(s, edit.List(d), format)
+		},
+	}
+	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	cmd.AddCommand(showPackageCommand(s), upgradeCommand(s), restoreCommand(s), removePackageCommand(s),
+		testPackagesCommand(s, h))
+	return cmd
+}
+
+// openIfAny is open for commands that also work outside of an application; the draft is then nil.
+func (o changeOptions) openIfAny() (*edit.Draft, error) {
+	if info, err := os.Stat(appdir.Current() + "/descriptor"); o.site == "" && (err != nil || !info.IsDir()) {
+		return nil, nil
+	}
+	return o.open()
+}
+
+func listPackages(s cli.Streams, list []edit.Entry, format string) error {
+	if format == "json" {
+		return cli.WriteJSON(s.Out, list, "  ")
+	}
+	var rows [][]string
+	for _, e := range list {
+		var state []string
+		if e.Added {
+			state = append(state, "added")
+		}
+		if e.Added && e.Source != packages.Builtin {
+			state[0] = "from " + cmp.Or(e.Source, "this application")
+		}
+		if e.Edited {
+			state = append(state, "edited")
+		}
+		if e.Newer != "" {
+			state = append(state, e.Newer+" is available")
+		}
+		row := []string{e.Name, e.Version.String(), strings.Join(e.Provides, ", "), strings.Join(state, ", "), e.Description}
+		for i := range row {
+			row[i] = cli.Streams{}.Clean(row[i])
+		}
+		rows = append(rows, row)
+	}
+	return s.Styles().Table(s.Out, []string{"PACKAGE", "VERSION", "PROVIDES", "STATE", "DESCRIPTION"}, rows, nil)
+}
+
+func showPackageCommand(s cli.Streams) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use:               "show PACKAGE",
+		Short:             "Print the page of a package",
+		Long:              "Prints what a package gives, its variables and its limits. The copy of the application comes first.",
+		Example:           "  roboconf packages show postgresql",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: completePackages,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ref, err := catalogue.ParseRef(args[0])
+			if err != nil {
+				return err
+			}
+			var p *catalogue.Package
+			if d, _ := o.openIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil { // else the program has it
+				p, err = d.Package(args[0])
+			} else {
+				p, err = catalogue.Fetch(cmd.Context(), ref, ".")
+			}
+			if err != nil {
+				return err
+			}
+			page := cmp.Or(p.Text(packages.PageFile), p.Description+"\n")
+			_, err = io.WriteString(s.Cleaned().Out,
+				strings.ReplaceAll(fmt.Sprintf("%s %s\n\n%s", p.Name, p.Version, page), "\r\n", "\n"))
+			return err
+		},
+	}
+	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
+	return cmd
+}
+
+func upgradeCommand(s cli.Streams) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use:   "upgrade [PACKAGE[@VERSION]...]",
+		Short: "Take newer versions of packages, after a diff",
+		Long: "Shows what the newest compatible version at the source of each package changes: files, variables, files that you have\n" +
+			"overridden, and instances that will restart. Then it asks. A folder or a git tag in place of a name changes the source.",
+		Example: "  roboconf packages upgrade\n  roboconf packages upgrade search@2.0.0",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.change(cmd.Context(), s, true, func(d *edit.Draft) error {
+				refs, err := parseRefs(args, d.Dir())
+				if err != nil {
+					return err
+				}
+				return d.Upgrade(cmd.Context(), refs)
+			})
+		},
+	}
+	o.flags(cmd)
+	return cmd
+}
+
+func restoreCommand(s cli.Streams) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use:     "restore PACKAGE...",
+		Short:   "Undo edits in the folder of a package",
+		Long:    "Fetches the version that packages.lock names again, shows the difference, and asks.",
+		Example: "  roboconf packages restore redis",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			restore := func(d *edit.Draft, name string) error { return d.Restore(cmd.Context(), name) }
+			return o.change(cmd.Context(), s, true, eachPackage(args, restore))
+		},
+	}
+	o.flags(cmd)
+	return cmd
+}
+
+func removePackageCommand(s cli.Streams) *cobra.Command {
+	var o changeOptions
+	cmd := &cobra.Command{
+		Use:   "remove PACKAGE...",
+		Short: "Remove a package with its instances",
+		Long: "Removes a package from the files, with its instances, machines and commands, after a diff and a question. The next up or\n" +
+			"push removes what runs. Data in volumes stay until roboconf volume remove.",
+		Example: "  roboconf packages remove redis",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.change(cmd.Context(), s, true, eachPackage(args, (*edit.Draft).Remove))
+		},
+	}
+	o.flags(cmd)
+	return cmd
+}
+
+// eachPackage returns a change that calls do for each name.
+func eachPackage(names []string, do func(*edit.Draft, string) error) func(*edit.Draft) error {
+	return func(d *edit.Draft) error {
+		for _, name := range slices.Compact(names) {
+			if err := do(d, strings.ToLower(name)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+}

@@ -1,0 +1,151 @@
+package authoring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/packagetest"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/container"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+type testPackagesOptions struct{ all, noContainers, keep bool }
+
+func testPackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var o testPackagesOptions
+	cmd := &cobra.Command{
+		Use:   "test PACKAGE... | --all",
+		Short: "Test packages as their consumers use them",
+		Long: "Adds each package to a temporary application, then checks and simulates that. In containers, the job in the\n" +
+			"folder tests/ of the package then writes data, and reads them after a restart, an upgrade and the loss of the\n" +
+			"machine. Another consumer must not read them, no password may be visible, no process may be left, and each\n" +
+			"script must be able to run twice.\n" +
+			"Everything but the images is removed at the end, also after Ctrl-C.\n" +
+			"\n" +
+			"PACKAGE is the name of a package of the program, a folder such as ./search, or a git tag.\n" +
+			"Exit code: 0 all passed, 1 a step failed, 2 a test could not run, also for lack of a container engine.",
+		Example:           "  roboconf packages test ./search\n  roboconf packages test --all --no-containers",
+		ValidArgsFunction: completePackages,
+		RunE:              func(cmd *cobra.Command, args []string) error { return o.run(cmd.Context(), s, h, args) },
+	}
+	cmd.Flags().BoolVar(&o.all, "all", false, "test all packages of the program")
+	cmd.Flags().BoolVar(&o.noContainers, "no-containers", false, "only check and simulate")
+	cmd.Flags().BoolVar(&o.keep, "keep", false, "stop a test at its first failure, and keep its application and its machines")
+	return cmd
+}
+
+// fetch returns the packages to test.
+func (o testPackagesOptions) fetch(ctx context.Context, args []string) (list []*catalogue.Package, err error) {
+	if o.all == (len(args) > 0) {
+		return nil, errors.New("either name packages, such as postgresql or ./search, or use --all")
+	}
+	if o.all {
+		return catalogue.Builtin(), nil
+	}
+	refs, err := parseRefs(args, ".")
+	if err != nil {
+		return nil, err
+	}
+	for _, ref := range refs {
+		p, err := catalogue.Fetch(ctx, ref, ".")
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, p)
+	}
+	return list, nil
+}
+
+func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
+	list, err := o.fetch(ctx, args)
+	if err != nil {
+		return err
+	}
+	options := packagetest.Options{Keep: o.keep, Report: func(r packagetest.Result) { printStep(s, r) }}
+	var noEngine error
+	if !o.noContainers {
+		if _, noEngine = container.Platform().FindEngine(ctx, platform.Deployment{}); noEngine == nil {
+			options.Connect = func(ctx context.Context, dir string) (packagetest.Deployment, error) {
+				return connectTest(ctx, h, dir)
+			}
+		}
+	}
+	var failed []string
+	begun := time.Now()
+	for _, p := range list {
+		fmt.Fprintln(s.Out, s.Styles().Paint(theme.Strong, p.Name+" "+p.Version.String()))
+		summary, err := packagetest.Run(ctx, p, options)
+		if sayKept(s, summary); err != nil {
+			return err
+		}
+		if len(summary.Failed) > 0 {
+			failed = append(failed, p.Name+" ("+strings.Join(summary.Failed, ", ")+")")
+		}
+	}
+	text := fmt.Sprintf("%d of %d passed in %s", len(list)-len(failed), len(list), time.Since(begun).Round(100*time.Millisecond))
+	if options.Connect == nil {
+		text += ", by check and simulation only"
+	}
+	if len(failed) > 0 {
+		fmt.Fprintf(s.Out, "%s; failed: %s\n", text, strings.Join(failed, ", "))
+		return cli.ErrProblems
+	}
+	if fmt.Fprintln(s.Out, text); noEngine != nil {
+		return fmt.Errorf("no recipe was run, because that needs containers (--no-containers leaves it out): %w", noEngine)
+	}
+	return nil
+}
+
+func sayKept(s cli.Streams, summary packagetest.Summary) {
+	if summary.Kept == "" {
+		return
+	}
+	s.Say("the application is kept in %s", summary.Kept)
+	if of := appdir.SelectorOf(summary.Kept, ""); summary.Deployed {
+		s.Say("see %s; to remove its machines: %s --volumes", of.Command("status"), of.Removal())
+	}
+}
+
+func printStep(s cli.Streams, r packagetest.Result) {
+	role := map[packagetest.Outcome]theme.Role{
+		packagetest.OK: theme.Good, packagetest.Failed: theme.Severe, packagetest.Skipped: theme.Muted,
+	}[r.Outcome]
+	took := fmt.Sprintf("%.1fs", r.Duration.Seconds())
+	if r.Outcome == packagetest.Skipped {
+		took = ""
+	}
+	outcome := s.Styles().Paint(role, fmt.Sprintf("%-7s", r.Outcome))
+	fmt.Fprintln(s.Cleaned().Out, strings.TrimRight(fmt.Sprintf("  %s %-8s %6s  %s", outcome, r.Step, took, r.Text),
+		" "))
+	for _, line := range r.Lines {
+		fmt.Fprintln(s.Cleaned().Out, "    | "+line)
+	}
+}
+
+// connectTest returns the deployment of a temporary application, until ctx ends.
+func connectTest(ctx context.Context, h *reach.Host, dir string) (d packagetest.Deployment, err error) {
+	g, err := h.LocalGateway(dir)
+	if err != nil {
+		return d, err
+	}
+	g.Folder = true
+	c, disconnect := g.Connect()
+	context.AfterFunc(ctx, func() { _ = disconnect() }) // it has no manager of its own
+	return packagetest.Deployment{
+		Client: c,
+		Folder: func() (string, error) {
+			f, err := g.Options.Host().Find(dir)
+			return f.Dir, err
+		},
+	}, nil
+}

@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"time"
+)
+
+// OneSignal is how long a repeated signal counts as the same one, because timeout(1) signals the program and its
+// process group, and npm forwards signals that the terminal already sent.
+const OneSignal = 300 * time.Millisecond
+
+// UntilSignal returns a context that is cancelled by the next signal. If a signal has just ended ctx, its repetitions
+// are ignored.
+func UntilSignal(ctx context.Context, signals <-chan os.Signal) (context.Context, context.CancelFunc) {
+	next, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	var same <-chan time.Time
+	if ctx.Err() != nil {
+		same = time.After(OneSignal)
+	}
+	go func() {
+		for {
+			select {
+			case <-same:
+				same = nil
+			case <-signals:
+				if same == nil {
+					cancel()
+				}
+			case <-next.Done():
+				return
+			}
+		}
+	}()
+	return next, cancel
+}
+
+// Interruptible calls run, but returns early if ctx ends. run then continues in the background, so it must not hold
+// resources.
+func Interruptible[T any](ctx context.Context, run func() T) (result T, err error) {
+	done := make(chan T, 1)
+	go func() { done <- run() }()
+	select {
+	case result = <-done:
+		return result, nil
+	case <-ctx.Done():
+		return result, ctx.Err()
+	}
+}

@@ -1,0 +1,53 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/model/diag"
+)
+
+// languageFlag is the value of --lang; "" uses the environment.
+type languageFlag string
+
+// languages are the supported languages by their code.
+var languages = map[languageFlag]diag.Language{"en": diag.English, "fr": diag.French}
+
+func (t *languageFlag) String() string { return string(*t) }
+
+func (t *languageFlag) Type() string { return "en|fr" }
+
+// Set rejects unsupported languages.
+func (t *languageFlag) Set(word string) error {
+	if _, known := languages[languageFlag(word)]; !known {
+		return fmt.Errorf("unknown language %q: use one of en, fr", word)
+	}
+	*t = languageFlag(word)
+	return nil
+}
+
+// Language returns the language of messages.
+func (s Streams) Language() diag.Language {
+	if s.lang == nil {
+		return diag.English
+	}
+	if *s.lang != "" {
+		return languages[*s.lang]
+	}
+	return languageOf(os.Getenv)
+}
+
+// languageOf returns the language of the environment, in the order defined by POSIX.
+func languageOf(env func(string) string) diag.Language {
+	return diag.ParseLanguage(cmp.Or(env("LC_ALL"), env("LC_MESSAGES"), env("LANG")))
+}
+
+// AddLanguage adds the flag --lang to a command and its subcommands.
+func AddLanguage(cmd *cobra.Command, s Streams) {
+	to := cmp.Or(s.lang, new(languageFlag))
+	cmd.PersistentFlags().Var(to, "lang", "language of findings and explanations (default: from LC_ALL, LC_MESSAGES, LANG)")
+	CompleteWords(cmd, "lang", "en\tEnglish", "fr\tfrançais")
+}

@@ -1,0 +1,146 @@
+// Package cli is what all commands share: streams, styles, the language, questions and exit codes.
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/charmbracelet/x/term"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/present/locale"
+)
+
+// Results go to out. Progress and summaries go to err, so that the output of every command can be piped. An error is
+// one line that says what failed, why, and how to fix it.
+
+// Streams are the standard streams of a command.
+type Streams struct {
+	In       io.Reader
+	Out, Err io.Writer
+	// Color and colorErr allow escape sequences on out and on err.
+	Color, ColorErr bool
+	// lang is the value of --lang. Without it, as in tests, the language is English.
+	lang *languageFlag
+}
+
+// Standard returns the streams of the process.
+func Standard() Streams {
+	return Streams{
+		In: os.Stdin, Out: os.Stdout, Err: os.Stderr, lang: new(languageFlag),
+		Color: colorful(os.Stdout, os.Getenv), ColorErr: colorful(os.Stderr, os.Getenv),
+	}
+}
+
+// colorful reports whether out is a terminal with colours and the user did not disable them.
+func colorful(f *os.File, env func(string) string) bool {
+	if env("NO_COLOR") != "" || env("TERM") == "dumb" {
+		return false
+	}
+	return IsTerminal(f)
+}
+
+// IsTerminal reports whether a stream is a character device: a terminal, or /dev/null.
+func IsTerminal(stream any) bool {
+	f, ok := stream.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// Say prints a message to err. Unsafe escape sequences in its arguments are removed.
+func (s Streams) Say(format string, args ...any) {
+	fmt.Fprintf(cleanWriter{s.Err, sanitize.Colored}, format+"\n", args...)
+}
+
+// Tell is say in the language of the user.
+func (s Streams) Tell(text i18n.Text, args ...any) {
+	s.Say("%s", locale.In(s.Language(), text, args...))
+}
+
+// Clean removes unsafe escape sequences from the text of a recipe, an agent or an engine.
+func (s Streams) Clean(text string) string {
+	if s.Color {
+		return sanitize.Colored(text)
+	}
+	return sanitize.Plain(text)
+}
+
+// Cleaned returns streams that clean all text written to out.
+func (s Streams) Cleaned() Streams {
+	s.Out = cleanWriter{s.Out, s.Clean}
+	return s
+}
+
+// cleanWriter cleans the text of each Write.
+type cleanWriter struct {
+	io.Writer
+	clean func(string) string
+}
+
+func (w cleanWriter) Write(text []byte) (int, error) {
+	safe := w.clean(strings.ReplaceAll(string(text), "\r", " ")) // a carriage return would overwrite the start of the line
+	if _, err := io.WriteString(w.Writer, safe); err != nil {
+		return 0, err
+	}
+	return len(text), nil
+}
+
+// The exit codes.
+const (
+	ExitFine     = 0
+	ExitProblems = 1 // it ran and found problems
+	ExitUse      = 2 // it could not run
+)
+
+// ErrProblems is returned by a command that printed its problems itself.
+var ErrProblems = errors.New("problems found")
+
+// WriteJSON writes one value without HTML escapes, on one line unless indented.
+func WriteJSON(w io.Writer, v any, indent string) error {
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", indent)
+	if err := e.Encode(v); err != nil {
+		return err
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// TerminalWidth returns the number of columns; 0 if out is not a terminal.
+func TerminalWidth(out any) int {
+	f, ok := out.(*os.File)
+	if !ok || !IsTerminal(f) {
+		return 0
+	}
+	width, _, err := term.GetSize(f.Fd())
+	if err != nil {
+		return 0
+	}
+	return width
+}
+
+// Report prints what takes time.
+func (s Streams) Report(text string) { s.Say("%s", text) }
+
+// ExitCode is the exit code of the program that ran in the shell. It is returned without a message.
+type ExitCode int
+
+func (e ExitCode) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
+
+// TerminalOf returns the file of a stream if it is a terminal, otherwise nil.
+func TerminalOf(stream any) *os.File {
+	if f, ok := stream.(*os.File); ok && term.IsTerminal(f.Fd()) {
+		return f
+	}
+	return nil
+}

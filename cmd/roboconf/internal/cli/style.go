@@ -1,0 +1,139 @@
+package cli
+
+import (
+	"cmp"
+	"io"
+	"os"
+	"regexp"
+	"strings"
+
+	"charm.land/lipgloss/v2"
+	"charm.land/lipgloss/v2/table"
+	"charm.land/lipgloss/v2/tree"
+	"github.com/charmbracelet/colorprofile"
+	uv "github.com/charmbracelet/ultraviolet"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/excerpt"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// styles gives the output of commands the looks of the terminal's theme. Without colours every text stays as it is.
+type styles struct {
+	theme *theme.Theme // nil without colours
+}
+
+// Styles returns those for the standard output.
+func (s Streams) Styles() styles { return stylesOf(s.Color) }
+
+// ErrStyles returns those for the standard error.
+func (s Streams) ErrStyles() styles { return stylesOf(s.ColorErr) }
+
+// stylesOf returns styles with or without colours. The colours are the 16 of the terminal, which fit its background.
+func stylesOf(color bool) styles {
+	if !color {
+		return styles{}
+	}
+	_, background, _ := strings.Cut(os.Getenv("COLORFGBG"), ";") // "15;0": some terminals tell their colours there
+	light := background == "7" || background == "15"
+	return styles{theme.Choose(os.Getenv, !light).In(colorprofile.ANSI)}
+}
+
+// of returns the style of a role.
+func (s styles) of(r theme.Role) lipgloss.Style {
+	style := lipgloss.NewStyle().TabWidth(lipgloss.NoTabConversion)
+	if s.theme == nil {
+		return style
+	}
+	look := s.theme.Style(r)
+	if look.Fg != nil {
+		style = style.Foreground(look.Fg)
+	}
+	return style.Bold(look.Attrs&uv.AttrBold != 0).Faint(look.Attrs&uv.AttrFaint != 0)
+}
+
+// Paint gives a text the look of a role.
+func (s styles) Paint(r theme.Role, text string) string {
+	if s.theme == nil || text == "" {
+		return text
+	}
+	return s.of(r).Render(text)
+}
+
+// Excerpt gives parts of a finding their looks.
+func (s styles) Excerpt(part excerpt.Part, text string) string {
+	return s.Paint(map[excerpt.Part]theme.Role{
+		excerpt.Severe: theme.Severe, excerpt.Warning: theme.Warning, excerpt.Hint: theme.Hint, excerpt.Margin: theme.Muted,
+	}[part], text)
+}
+
+// Table prints rows in aligned columns below an optional head. role is the look of a cell; nil for none.
+func (s styles) Table(w io.Writer, head []string, rows [][]string, role func(row, column int) theme.Role) error {
+	if len(rows) == 0 && head == nil {
+		return nil
+	}
+	t := table.New().Wrap(false).Headers(head...).Rows(rows...).
+		BorderTop(false).BorderBottom(false).BorderLeft(false).BorderRight(false).BorderHeader(false).BorderColumn(false).BorderRow(false).
+		StyleFunc(func(row, column int) lipgloss.Style {
+			look := theme.Text
+			switch {
+			case row == table.HeaderRow:
+				look = theme.Muted
+			case role != nil:
+				look = role(row, column)
+			}
+			return s.of(look).PaddingRight(2)
+		})
+	for line := range strings.SplitSeq(t.String(), "\n") {
+		if _, err := io.WriteString(w, strings.TrimRight(line, " ")+"\n"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Tree writes the parts of a thing below its head: connected by lines where there are colours, otherwise indented.
+func (s styles) Tree(head string, parts []string) string {
+	if s.theme == nil || len(parts) == 0 {
+		return strings.Join(append([]string{head}, parts...), "\n  ") + "\n"
+	}
+	return tree.Root(head).Child(parts).EnumeratorStyle(s.of(theme.Muted).PaddingRight(1)).String() + "\n"
+}
+
+// Help gives the headings, commands and flags of a help text their looks.
+func (s styles) Help(text string) string {
+	if s.theme == nil {
+		return text
+	}
+	heading := ""
+	lines := strings.Split(text, "\n")
+	for i, line := range lines {
+		entry := helpEntry.FindString(line)
+		switch {
+		case strings.HasSuffix(line, ":") && !strings.HasPrefix(line, " "):
+			heading, lines[i] = line, s.Paint(theme.TitleFocused, line)
+		case line == "":
+			heading = ""
+		case heading != "" && heading != "Examples:" && heading != "Usage:" && entry != "":
+			lines[i] = s.Paint(theme.Strong, entry) + line[len(entry):]
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// helpEntry matches the name of a command, or the flags, at the start of a line of a list.
+var helpEntry = regexp.MustCompile(`^ +(-\w, )?[\w-]+`)
+
+// Step gives a line of a plan the look of its sign: what is made, changed, removed, or uses this host.
+func (s styles) Step(line string) string {
+	sign, rest, _ := strings.Cut(line, " ")
+	role, known := map[string]theme.Role{"+": theme.Good, "~": theme.Warning, "-": theme.Severe, "!": theme.Severe}[sign]
+	if !known {
+		return line
+	}
+	return s.Paint(role, sign) + " " + cmp.Or(rest, "")
+}
+
+// Bold formats a heading if colours are enabled.
+func (s Streams) Bold(text string) string {
+	return s.Styles().Paint(theme.Strong, text)
+}

@@ -1,0 +1,18 @@
+package cli
+
+import (
+	"testing"
+
+	"github.com/charmbracelet/x/ansi"
+)
+
+func TestTree(t *testing.T) {
+	parts := []string{"runs on /vm", "needs MySQL"}
+	if got, want := (styles{}).Tree("/vm/web", parts), "/vm/web\n  runs on /vm\n  needs MySQL\n"; got != want {
+		t.Errorf("without colours: got %q, want %q", got, want)
+	}
+	if got, want := ansi.Strip(stylesOf(true).Tree("/vm/web",
+		parts)), "/vm/web\n├── runs on /vm\n└── needs MySQL\n"; got != want {
+		t.Errorf("with colours: got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,34 @@
+package display
+
+import (
+	"fmt"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// SaySkipped reports the lines before a line that the reader has missed.
+func SaySkipped(s cli.Streams, l api.LogLine) {
+	if l.Skipped > 0 {
+		s.Say("lines that are missing here, because the log was full before they were read: %d", l.Skipped)
+	}
+}
+
+// LogLine formats a line of output with its time and its instance.
+func LogLine(s cli.Streams, l api.LogLine) string {
+	mark := "|"
+	if l.Stream == "err" {
+		mark = "!"
+	}
+	cut := ""
+	if l.Cut {
+		cut = " (cut)"
+	}
+	at := l.Time.Local().Format("15:04:05.000")
+	if l.Path == "" { // what a user did, maybe long ago
+		at = l.Time.Local().Format("2006-01-02 15:04:05")
+	} else {
+		at += " " + l.Path
+	}
+	return fmt.Sprintf("%s %s %s %s%s", at, l.Op, mark, s.Clean(l.Text), cut)
+}

@@ -1,0 +1,246 @@
+package envs
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const passwordFlag = "password-stdin"
+
+func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	on, yes, password := "", false, false
+	cmd := &cobra.Command{
+		Use:   "add NAME [DIR] --on " + appdir.KindNames("|"),
+		Short: "Add an environment, with the defaults of your account",
+		Long: "Proposes region, size and image from the login of the provider's own tools, and shows what the\n" +
+			"application costs there, when it ends and who may reach it. It creates nothing at the provider.\n" +
+			"In a terminal it asks for what has no default, and lets you accept or change the rest. Without one it\n" +
+			"takes the flags and the defaults.\n" +
+			"It writes .roboconf/environments/NAME.properties and its target, and adds today's prices of Amazon or\n" +
+			"Azure to .roboconf/prices. It replaces no file. A password is stored as a secret.\n" +
+			"An environment in a cloud is destroyed 8 hours after its first push, unless --expires says otherwise.",
+		Example: "  roboconf env add staging --on ec2\n" +
+			"  roboconf env add demo --on azure --region westeurope --expires 2d --allow 203.0.113.0/24\n" +
+			"  roboconf env add prod --on kubernetes --namespace shop --publish NodePort\n" +
+			"  roboconf env add office --on ssh --hosts web1,web2,admin@db",
+		Args: cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			a, err := envApplication(cmd, s, h, args[1:])
+			if err != nil {
+				return err
+			}
+			kind, known := setup.FindKind(on)
+			if !known {
+				return unknownKind(a, on)
+			}
+			if err := a.CheckName(args[0]); err != nil {
+				return err
+			}
+			in := interview{s: s, app: a, answers: answersOf(cmd, args[0]), yes: yes}
+			if password {
+				if in.answers[target.TopicPassword], err = cli.ReadSecret(cmd.Context(), s, "password"); err != nil {
+					return err
+				}
+			}
+			return in.add(cmd.Context(), kind)
+		},
+	}
+	cmd.Flags().StringVar(&on, "on", "", "where the machines come from: "+appdir.KindNames(", "))
+	cli.CompleteWords(cmd, "on", strings.Fields(appdir.KindNames(" "))...)
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "accept the proposal without a question")
+	cmd.Flags().BoolVar(&password, passwordFlag, false, "read the password from the standard input")
+	for _, t := range setup.Topics() {
+		if t.Name != setup.TopicName && t.Name != target.TopicPassword {
+			cmd.Flags().String(string(t.Name), "", t.Hint.String())
+		}
+	}
+	return cmd
+}
+
+// unknownKind returns the error for a value of --on that names no kind.
+func unknownKind(a setup.Application, on string) error {
+	all := appdir.KindNames(", ")
+	if on == "" {
+		return errors.New(locale.In(a.Language, "say where with --on: one of %s", all))
+	}
+	if similar := near.Names(on, strings.Fields(appdir.KindNames(" "))); len(similar) > 0 {
+		return errors.New(locale.In(a.Language, "--on: %q is unknown; did you mean %s?", on, similar[0]))
+	}
+	return errors.New(locale.In(a.Language, "--on: %q is unknown; write one of %s", on, all))
+}
+
+// answersOf returns the answers that the flags of env add give.
+func answersOf(cmd *cobra.Command, name string) target.Answers {
+	answers := target.Answers{setup.TopicName: name}
+	for _, t := range setup.Topics() {
+		if flag := cmd.Flags().Lookup(string(t.Name)); flag != nil {
+			answers[t.Name] = flag.Value.String()
+		}
+	}
+	return answers
+}
+
+// interview gets the answers for a new environment from flags and from the user.
+type interview struct {
+	s       cli.Streams
+	app     setup.Application
+	answers target.Answers
+	yes     bool
+	lines   *bufio.Reader // nil without a terminal
+}
+
+// add proposes an environment until the user accepts it, then writes it.
+func (in *interview) add(ctx context.Context, kind setup.Kind) error {
+	if terminal := cli.TerminalOf(in.s.In); terminal != nil {
+		in.lines = bufio.NewReader(terminal)
+		in.s.Tell("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
+	}
+	d := setup.Draft{Kind: kind}
+	for accepted := false; !accepted; {
+		d = in.app.Propose(ctx, d, in.answers)
+		err := ctx.Err()
+		if err == nil {
+			accepted, err = in.review(ctx, d)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	c, err := in.app.Write(d)
+	if err != nil {
+		return err
+	}
+	sayChanges(in.s, "wrote %s", c)
+	next := appdir.SelectorOf(in.app.Dir, d.Value(setup.TopicName)).Apply()
+	_, err = fmt.Fprintf(in.s.Cleaned().Out, "%s\n  %s\n", in.say("To see the plan and deploy:"), next)
+	return err
+}
+
+// review shows a draft. Unless it is accepted, the answers may have changed.
+func (in *interview) review(ctx context.Context, d setup.Draft) (accepted bool, err error) {
+	mistake, _ := errors.AsType[*setup.Mistake](d.Err)
+	var wrong setup.Field
+	if mistake != nil {
+		wrong, _ = d.Field(mistake.Topic)
+	}
+	switch {
+	case d.Err == nil:
+	case in.lines == nil, wrong.Topic == "", in.yes && !mistake.Missing:
+		return false, withFlag(d.Err)
+	default:
+		if mistake.Err != nil || !mistake.Missing {
+			in.s.Say("%v", d.Err)
+		}
+		return false, in.ask(ctx, wrong)
+	}
+	if err := in.show(d); err != nil || in.lines == nil || in.yes {
+		return true, err
+	}
+	for {
+		answer, err := in.read(ctx, in.say("Add it? Enter accepts, a number changes that line, n cancels:"))
+		switch n, _ := strconv.Atoi(answer); {
+		case err != nil:
+			return false, err
+		case answer == "", cli.IsYes(answer):
+			return true, nil
+		case n >= 1 && n <= len(d.Fields):
+			return false, in.ask(ctx, d.Fields[n-1])
+		case slices.Contains([]string{"n", "no", "non", "q"}, strings.ToLower(answer)):
+			return false, in.cancelled()
+		}
+	}
+}
+
+// withFlag names the flag that corrects an error.
+func withFlag(err error) error {
+	switch m, _ := errors.AsType[*setup.Mistake](err); {
+	case m == nil, m.Topic == "", m.Topic == setup.TopicName:
+		return err
+	case m.Topic == target.TopicPassword:
+		return fmt.Errorf("--%s: %w", passwordFlag, err)
+	default:
+		return fmt.Errorf("--%s: %w", m.Topic, err)
+	}
+}
+
+func (in *interview) show(d setup.Draft) error {
+	var rows [][]string
+	for i, f := range d.Fields {
+		value, detail := f.Shown()
+		row := []string{f.Label, value, detail}
+		if in.lines != nil && !in.yes {
+			row = slices.Insert(row, 0, strconv.Itoa(i+1))
+		} else if value == "" {
+			continue
+		}
+		rows = append(rows, row)
+	}
+	out := in.s.Cleaned().Out
+	if err := in.s.Styles().Table(out, nil, rows, nil); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(out, strings.Join(d.Summary, "\n"))
+	return err
+}
+
+// ask asks for one value. An empty line leaves it to the default.
+func (in *interview) ask(ctx context.Context, f setup.Field) (err error) {
+	if f.Topic == target.TopicPassword {
+		in.answers[f.Topic], err = cli.ReadSecret(ctx, in.s, f.Label)
+		return err
+	}
+	const most = 15
+	var rows [][]string
+	for _, c := range f.Choices[:min(len(f.Choices), most)] {
+		rows = append(rows, []string{"", c.Value, c.Detail})
+	}
+	if err := in.s.Styles().Table(in.s.Cleaned().Out, nil, rows, nil); err != nil {
+		return err
+	}
+	if more := len(f.Choices) - most; more > 0 {
+		in.s.Say("  %s", in.say("and %d more", more))
+	}
+	in.answers[f.Topic], err = in.read(ctx, in.say("%s (%s):", f.Label, f.Hint))
+	return err
+}
+
+// read reads a line after a prompt. The end of the input cancels.
+func (in *interview) read(ctx context.Context, prompt string) (string, error) {
+	fmt.Fprint(in.s.Err, prompt+" ")
+	var line string
+	failed, err := cli.Interruptible(ctx, func() (err error) { line, err = in.lines.ReadString('\n'); return err })
+	switch {
+	case err != nil:
+		return "", err // the pending read still uses line
+	case errors.Is(failed, io.EOF):
+		in.s.Say("")
+		return "", in.cancelled()
+	}
+	return strings.TrimSpace(line), failed
+}
+
+func (in *interview) cancelled() error {
+	in.s.Tell("Nothing was written.")
+	return cli.ErrProblems
+}
+
+func (in *interview) say(text i18n.Text, args ...any) string {
+	return locale.In(in.app.Language, text, args...)
+}

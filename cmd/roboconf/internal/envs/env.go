@@ -1,0 +1,228 @@
+// Package envs has roboconf env, and sets environments up for the terminal.
+package envs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/kubernetes"
+)
+
+// Command returns roboconf env.
+func Command(s cli.Streams, h *reach.Host) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "env",
+		Short: "Add, list and remove environments",
+		Long: "An environment is a place where an application runs besides this host: a cloud, hosts with SSH or a\n" +
+			"container engine. It is two ordinary files in the folder .roboconf of the application.",
+		Example: "  roboconf env add staging --on ec2\n  roboconf push --to staging",
+	}
+	cmd.AddCommand(envAddCommand(s, h), envListCommand(s, h), envPricesCommand(s, h), envRoleCommand(s, h),
+		envRemoveCommand(s, h))
+	for _, sub := range cmd.Commands() {
+		sub.Flags().String("site", "", "the application, in place of DIR")
+	}
+	return cmd
+}
+
+// envApplication returns the application of a subcommand of env. args has its folder, or is empty.
+func envApplication(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string) (setup.Application, error) {
+	named := reach.SiteFlag(cmd).Value.String()
+	if named != "" && len(args) > 0 {
+		const text = "the application is named twice, as %s and by --site; leave one out"
+		return setup.Application{}, fmt.Errorf(text, args[0])
+	}
+	dir := workspace.ProjectOf(cmp.Or(named, appdir.Of(args)))
+	if err := appdir.CheckFolder(dir); err != nil {
+		return setup.Application{}, err
+	}
+	if !appdir.IsApplication(dir) && !appdir.IsApplication(dir+"/src/main/model") {
+		const text i18n.Text = "%s is not an application: it has no folder descriptor or graph; " +
+			"roboconf new creates one"
+		return setup.Application{}, errors.New(locale.In(s.Language(), text, dir))
+	}
+	return SetupOf(h, dir, s.Language()), nil
+}
+
+// listedEnvironment is a row of env list.
+type listedEnvironment struct {
+	Name     string   `json:"name"`
+	On       string   `json:"on"` // as for --on
+	Files    []string `json:"files"`
+	Manager  string   `json:"manager"`
+	Expires  string   `json:"expires,omitempty"`
+	Deployed *bool    `json:"deployed"` // nil if that is not known
+	Problem  string   `json:"problem,omitempty"`
+}
+
+func envListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use: "list [DIR]", Short: "List the environments of an application", Args: cobra.MaximumNArgs(1),
+		Example: "  roboconf env list --format json",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			a, err := envApplication(cmd, s, h, args)
+			if err != nil {
+				return err
+			}
+			names := environment.List(a.Dir)
+			list := make([]listedEnvironment, len(names))
+			var work sync.WaitGroup
+			for i, name := range names { // hosts of managers may take long to answer
+				work.Go(func() { list[i] = describeEnvironment(cmd.Context(), a, name) })
+			}
+			if work.Wait(); format == "json" {
+				return cli.WriteJSON(s.Out, list, "  ")
+			}
+			return writeEnvironments(s, a.Dir, list)
+		},
+	}
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+func describeEnvironment(ctx context.Context, a setup.Application, name string) listedEnvironment {
+	e, invalid := environment.Read(a.Dir, name)
+	k, _ := setup.FindKind(e.Target["handler"])
+	l := listedEnvironment{
+		Name: name, On: cmp.Or(k.Name, e.Target["handler"]), Files: a.Files(name), Expires: e.Target[target.Expires],
+		Manager: cmp.Or(reach.ManagerHost(a.Dir, name), config.LocalManager),
+	}
+	deployed, err := a.Deployed(ctx, name)
+	if err == nil {
+		l.Deployed = &deployed
+	}
+	if err = cmp.Or(invalid, err); err != nil {
+		l.Problem = properties.Message(err, a.Language)
+	}
+	return l
+}
+
+func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) error {
+	if len(list) == 0 {
+		s.Tell("There is no environment. To add one: %s", appdir.AddCommand(dir, "NAME"))
+		return nil
+	}
+	lang := s.Language()
+	var rows [][]string
+	for _, l := range list {
+		state := i18n.Text("not known")
+		if l.Deployed != nil {
+			state = map[bool]i18n.Text{true: "deployed", false: "not deployed"}[*l.Deployed]
+		}
+		end := locale.In(lang, "no end")
+		if l.Expires != "" {
+			end = locale.In(lang, "expires after %s", l.Expires)
+		}
+		rows = append(rows, []string{l.Name, l.On, locale.In(lang, state), end, locale.In(lang, "manager: %s", l.Manager)})
+	}
+	err := s.Styles().Table(s.Cleaned().Out, nil, rows, nil)
+	for _, l := range list {
+		if l.Problem != "" {
+			s.Say("%s: %s", l.Name, l.Problem)
+		}
+	}
+	return err
+}
+
+func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	return &cobra.Command{
+		Use: "prices NAME [DIR]", Short: "Fetch the prices for an environment again", Args: cobra.RangeArgs(1, 2),
+		Long: "Fetches today's prices from Amazon or Azure, for example after you changed a size, and writes them\n" +
+			"into .roboconf/prices with their date. Comments and the prices that you added or changed are kept.",
+		Example: "  roboconf env prices staging", ValidArgsFunction: appdir.CompleteEnvironmentName,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			a, err := envApplication(cmd, s, h, args[1:])
+			if err != nil {
+				return err
+			}
+			c, err := a.FetchPrices(cmd.Context(), args[0])
+			sayChanges(s, "wrote %s", c)
+			return err
+		},
+	}
+}
+
+func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove NAME [DIR]", Short: "Delete the files of an environment", Args: cobra.RangeArgs(1, 2),
+		Long: "Deletes the file of an environment, and its targets unless another environment uses them. Prices and\n" +
+			"secrets are kept. It refuses while the application is deployed there, or has volumes in its cloud or cluster.",
+		Example: "  roboconf env remove staging", ValidArgsFunction: appdir.CompleteEnvironmentName,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			a, err := envApplication(cmd, s, h, args[1:])
+			if err != nil {
+				return err
+			}
+			c, err := a.Remove(cmd.Context(), args[0])
+			sayChanges(s, "deleted %s", c)
+			switch at := appdir.SelectorOf(a.Dir, args[0]); {
+			case errors.Is(err, setup.ErrDeployed):
+				return fmt.Errorf("%w: %s", err, at.Command("destroy"))
+			case errors.Is(err, setup.ErrLeftovers):
+				return fmt.Errorf("%w: %s --kept", err, at.Command("clean"))
+			}
+			return err
+		},
+	}
+}
+
+// sayChanges prints a line for each file, then the notes.
+func sayChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
+	out := s.Cleaned().Out
+	for _, file := range c.Files {
+		fmt.Fprintln(out, locale.In(s.Language(), verb, file))
+	}
+	for _, note := range c.Notes {
+		fmt.Fprintln(out, note)
+	}
+}
+
+func envRoleCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	return &cobra.Command{
+		Use: "role NAME [DIR]", Short: "Print the rights that an environment needs in Kubernetes",
+		Long: "Prints the account of the manager, its Role and their binding as YAML, for an administrator of the cluster.\n" +
+			"A user who may create Roles in the namespace does not need this: push creates them, and destroy removes them.",
+		Example: "  roboconf env role prod | kubectl apply -f -",
+		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			a, err := envApplication(cmd, s, h, args[1:])
+			if err != nil {
+				return err
+			}
+			e, err := environment.Read(a.Dir, args[0])
+			if err != nil {
+				return err
+			}
+			if handler := platform.HandlerOf(e.Target); handler != kubernetes.Name {
+				return fmt.Errorf("the environment %s has the handler %s; only Kubernetes has Roles", e.Name, handler)
+			}
+			pod, err := reach.PodOf(a.Dir, e)
+			if err != nil {
+				return err
+			}
+			text, err := pod.Role()
+			if err == nil {
+				_, err = fmt.Fprint(s.Out, text)
+			}
+			return err
+		},
+	}
+}

@@ -1,0 +1,153 @@
+// Package imaging builds and pushes the images of an application, and has roboconf image.
+package imaging
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/build"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/container"
+)
+
+// Build gets the images of an application before a plan is made for it.
+type Build struct {
+	Host             *reach.Host
+	Dir, Environment string
+	Choices          api.Choices
+	Trust            bool // builds may read outside of the project
+	Progress         func(string)
+}
+
+// HasImages reports whether an application has something to build or pull. It has not if its files are invalid.
+func HasImages(t *template.Template) bool { return t != nil && len(t.UsedImages()) > 0 }
+
+// RunSaved is run for the files as they are now. The plan reports invalid ones.
+func (b Build) RunSaved(ctx context.Context) error {
+	if !build.MayHaveImages(b.Dir) {
+		return nil
+	}
+	t, _ := template.Read(b.Dir)
+	return b.Run(ctx, t)
+}
+
+// Run writes the lock of the images. It does nothing if the machines cannot run images, or only simulate recipes.
+func (b Build) Run(ctx context.Context, t *template.Template) error {
+	if !HasImages(t) {
+		return nil
+	}
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return err
+	}
+	engines, builds, err := b.engines(ctx, root, t.Name)
+	if err != nil || !builds {
+		return err
+	}
+	e, err := docker.Connect(ctx, engines, "")
+	if err != nil {
+		return fmt.Errorf("build the images of %s: %w", t.Name, err)
+	}
+	defer e.Close()
+	q := b.request(t)
+	file := deployment.LockPath(root, q.Source, b.Environment)
+	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(file)
+	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
+	if err == nil {
+		err = b.pinPulled(ctx, e, lock)
+	}
+	if err != nil {
+		return err
+	}
+	return build.Write(file, lock)
+}
+
+func (b Build) request(t *template.Template) build.Request {
+	source := trust.Folder(b.Dir)
+	return build.Request{
+		Template: t, Source: source, Project: deployment.ProjectOf(source), Environment: b.Environment,
+		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: b.Progress,
+	}
+}
+
+// engines returns where the images are built: on the engine of the machines, and for a cluster on that of this host.
+func (b Build) engines(ctx context.Context, root, name string) (from docker.Discovery, builds bool, err error) {
+	o := deployment.Options{
+		Root: root, Platforms: b.Host.Platforms(), Source: b.Dir, Environment: b.Environment,
+		Domain: b.Choices.Domain, Machines: b.Choices.Machines, Recipes: b.Choices.Recipes,
+	}
+	var e environment.Environment
+	if b.Environment != "" {
+		if e, err = environment.Read(b.Dir, b.Environment); err != nil {
+			return from, false, err
+		}
+		o.Target, o.Machines = e.Target, o.Platforms.ForTarget(e.Target).Kind
+	}
+	f, err := deployment.Planned(ctx, o, name)
+	if err != nil || cmp.Or(o.Recipes, f.Recipes) != platform.Run {
+		return from, false, err
+	}
+	if p := o.Platforms.Find(cmp.Or(o.Machines, f.Machines)); !p.Containers || p.FindEngine == nil {
+		return docker.HostDiscovery(), p.Containers, nil
+	}
+	from = container.Engines(f.ForPlatform())
+	socket, local := strings.CutPrefix(from.Known, "unix://")
+	if e.Manager != (environment.Host{}) && !e.Manager.IsPod() && (local || socket == "") {
+		from.Known = strings.TrimSuffix("ssh://"+e.Manager.String()+":"+e.Manager.Port(), ":") + socket
+	}
+	if known := from.Known; known != "" { // an image on another engine would be of no use
+		from.Env = func(name string) string { return map[string]string{"DOCKER_HOST": known}[name] }
+	}
+	return from, true, nil
+}
+
+// BuildUses returns how the builds of the application in a folder use this host. A build reports mistakes.
+func BuildUses(h *reach.Host, dir string) []trust.Use {
+	t, _ := template.Read(dir)
+	if !HasImages(t) {
+		return nil
+	}
+	uses, _ := build.Uses(Build{Host: h, Dir: dir}.request(t))
+	return uses
+}
+
+func seal(value string) (string, error) {
+	store, err := secret.Own(os.Getenv)
+	if err != nil {
+		return "", err
+	}
+	return store.Seal(value)
+}
+
+// ShareSealingKeys stores the keys of sealed values on the host of a manager, and returns the other secrets.
+func ShareSealingKeys(ctx context.Context, c *client.Client, missing []string) (others []string, err error) {
+	for _, name := range missing {
+		if !secret.IsSealingKey(name) {
+			others = append(others, name)
+			continue
+		}
+		key, err := reach.OwnSecret(name)
+		if err == nil {
+			body := api.Body{Content: strings.NewReader(key)}
+			err = client.Post(ctx, c, api.PostSecret, api.SecretRequest{Body: body, Name: name})
+		}
+		if err != nil {
+			return nil, fmt.Errorf("give the manager the key of the sealed variables: %w", err)
+		}
+	}
+	return others, nil
+}

@@ -1,0 +1,246 @@
+package imaging
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/container"
+)
+
+// Command returns roboconf image.
+func Command(s cli.Streams) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "image",
+		Short: "Build, list, save, load and push the images of machines",
+		Long: "Machines that are containers (handler = docker) use images with the Debian packages that they need. These images are built\n" +
+			"when the application starts. With these commands you can build them earlier, or copy them to a host without network.",
+		Args: cobra.NoArgs,
+	}
+	cmd.AddCommand(imageBuild(s), imageList(s), imageSave(s), imageLoad(s), imagePush(s), imageRemove(s))
+	return cmd
+}
+
+// withEngine connects to the container engine of this host and calls do.
+func withEngine(ctx context.Context, do func(e *docker.Engine) error) error {
+	e, err := docker.Connect(ctx, docker.HostDiscovery(), "")
+	if err != nil {
+		return err
+	}
+	return errors.Join(do(e), e.Close())
+}
+
+func imageBuild(s cli.Streams) *cobra.Command {
+	var packages []string
+	var clean bool
+	cmd := &cobra.Command{
+		Use:   "build [DIR]",
+		Short: "Build the images for the machines of an application",
+		Long: "Builds the images for the machines of an application, from docker.image and machine.packages " +
+			"in its targets and data.machine.packages\n" +
+			"of its instances. With --packages, builds one image with these packages. Existing images are kept; --clean rebuilds everything, on a\n" +
+			"base image that contains nothing of this host.\n" +
+			"Prints the tags.",
+		Example: "  roboconf image build samples/lamp\n  roboconf image build --packages haproxy,tomcat10",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			images := []docker.Image{docker.MachineImage("", packages)}
+			if len(args) > 0 && packages != nil {
+				return errors.New("use either a folder or --packages")
+			}
+			if packages == nil {
+				var err error
+				if images, err = imagesOf(s, appdir.Of(args)); err == nil {
+					err = trustedImages(s, appdir.Of(args))
+				}
+				if err != nil {
+					return err
+				}
+			}
+			return withEngine(cmd.Context(), func(e *docker.Engine) error { return buildImages(cmd.Context(), s, e, images, clean) })
+		},
+	}
+	cmd.Flags().StringSliceVar(&packages, "packages", nil, "build one image with these Debian packages")
+	cmd.Flags().BoolVar(&clean, "clean", false, "rebuild everything, with a base image from Debian's mirrors (needs root and mmdebstrap)")
+	return cmd
+}
+
+func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image, clean bool) error {
+	make := e.Prepare
+	if clean {
+		make = e.Renew
+		if err := e.CleanBase(ctx, s.Report); errors.Is(err, docker.ErrNoClean) {
+			s.Say("%v: building the normal base image instead", err)
+		} else if err != nil {
+			return fmt.Errorf("build a clean base image: %w", err)
+		}
+	}
+	for _, i := range images {
+		if clean && i.Tag == docker.Base().Tag {
+			make = e.Prepare // it was just built
+		}
+		tag, err := make(ctx, i, s.Report)
+		if err != nil {
+			return err
+		}
+		if _, err := fmt.Fprintln(s.Out, tag); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// imagesOf returns the images for the machines of an application, without duplicates, sorted by tag.
+func imagesOf(s cli.Streams, dir string) ([]docker.Image, error) {
+	app, err := appfiles.Read(s, dir)
+	if err != nil {
+		return nil, err
+	}
+	targets, err := template.Targets(os.DirFS(dir), app.Graph)
+	if err != nil {
+		return nil, err
+	}
+	list := container.Images(app, targets)
+	if len(list) == 0 {
+		return nil, fmt.Errorf("%s has no machines; use --packages", dir)
+	}
+	return list, nil
+}
+
+// trustedImages returns an error if building the images would run their programs with this host's network and the
+// user has not allowed that.
+func trustedImages(s cli.Streams, dir string) error {
+	app, err := appfiles.Read(s, dir)
+	if err != nil {
+		return err
+	}
+	targets, err := template.Targets(os.DirFS(dir), app.Graph)
+	if err != nil {
+		return err
+	}
+	store, err := reach.TrustStore()
+	if err != nil {
+		return err
+	}
+	folder := trust.Folder(dir)
+	missing, err := store.Missing(folder, platform.Uses(app, targets, container.ImageUses))
+	if err == nil && len(missing) > 0 {
+		err = fmt.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing}, shellword.File(dir))
+	}
+	return err
+}
+
+func imageList(s cli.Streams) *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:     "list",
+		Short:   "List the images built for machines",
+		Example: "  roboconf image list --format json",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			write := map[string]func(cli.Streams, []docker.Made) error{
+				"text": writeImages,
+				"json": func(s cli.Streams, list []docker.Made) error { return cli.WriteJSON(s.Out, list, "  ") },
+			}[format]
+			return withEngine(cmd.Context(), func(e *docker.Engine) error {
+				list, err := e.Images(cmd.Context())
+				if err != nil {
+					return err
+				}
+				return write(s, list)
+			})
+		},
+	}
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+func writeImages(s cli.Streams, list []docker.Made) error {
+	var rows [][]string
+	for _, i := range list {
+		rows = append(rows, []string{i.Tag, fmt.Sprintf("%d MB", i.Bytes/1e6), i.Created.Local().Format("2006-01-02 15:04"), strings.Join(i.Packages, " ")})
+	}
+	return s.Styles().Table(s.Out, nil, rows, nil)
+}
+
+func imageSave(s cli.Streams) *cobra.Command {
+	return &cobra.Command{
+		Use:     "save FILE [DIR]",
+		Short:   "Save the images of an application to a file",
+		Long:    "Saves the images for the machines of an application to one compressed file, for hosts without network.",
+		Example: "  roboconf image save lamp.tar.gz samples/lamp",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			images, err := imagesOf(s, appdir.Of(args[1:]))
+			if err != nil {
+				return err
+			}
+			var tags []string
+			for _, i := range images {
+				tags = append(tags, i.Tag)
+			}
+			return withEngine(cmd.Context(), func(e *docker.Engine) error {
+				return cli.WriteWhole(args[0],
+					func(to io.Writer) error { return e.Save(cmd.Context(), to, tags, s.Report) })
+			})
+		},
+	}
+}
+
+func imageLoad(s cli.Streams) *cobra.Command {
+	return &cobra.Command{
+		Use:     "load FILE",
+		Short:   "Load images from a file written by save",
+		Example: "  roboconf image load lamp.tar.gz",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			f, err := os.Open(args[0])
+			if err != nil {
+				return err
+			}
+			defer f.Close()
+			return withEngine(cmd.Context(), func(e *docker.Engine) error {
+				tags, err := e.Load(cmd.Context(), f, s.Report)
+				if err != nil {
+					return fmt.Errorf("%s: %w", args[0], err)
+				}
+				_, err = fmt.Fprintln(s.Out, strings.Join(tags, "\n"))
+				return err
+			})
+		},
+	}
+}
+
+func imageRemove(s cli.Streams) *cobra.Command {
+	return &cobra.Command{
+		Use:     "remove TAG...",
+		Short:   "Remove images built for machines",
+		Example: "  roboconf image remove roboconf/machine:haproxy_tomcat10",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return withEngine(cmd.Context(), func(e *docker.Engine) error {
+				for _, tag := range args {
+					if err := e.Forget(cmd.Context(), tag); err != nil {
+						return err
+					}
+					s.Say("removed %s", tag)
+				}
+				return nil
+			})
+		},
+	}
+}

@@ -1,0 +1,143 @@
+package imaging
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/build"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform/cluster"
+)
+
+func imagePush(s cli.Streams) *cobra.Command {
+	return &cobra.Command{
+		Use:   "push ENVIRONMENT [DIR]",
+		Short: "Push the images of an application to the registry of a cluster",
+		Long: "Builds the images of the machines on this host, with their packages, and pushes them to engine.registry of\n" +
+			"the environment. Machines of Kubernetes and Swarm then start without installing packages.\n" +
+			"It runs docker push, so the logins of docker apply. Prints the names of the images.",
+		Example: "  roboconf image push prod",
+		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			dir := appdir.Of(args[1:])
+			e, err := environment.Read(dir, args[0])
+			if err != nil {
+				return err
+			}
+			t, err := deployment.ReadTemplate(dir, e.Name)
+			if err = cmp.Or(err, trustedImages(s, dir)); err != nil {
+				return err
+			}
+			images := cluster.Images(e.Target, t)
+			if len(images) == 0 {
+				return fmt.Errorf("no machine of %s gets its image from a registry; set engine.registry in its target, "+
+					"in place of engine.image", e.Name)
+			}
+			return withEngine(cmd.Context(), func(e *docker.Engine) error { return pushImages(cmd.Context(), s, e, images) })
+		},
+	}
+}
+
+func pushImages(ctx context.Context, s cli.Streams, e *docker.Engine, images map[string]docker.Image) error {
+	for _, name := range slices.Sorted(maps.Keys(images)) {
+		tag, err := e.Prepare(ctx, images[name], s.Report)
+		if err != nil {
+			return err
+		}
+		if err := pushImage(ctx, e, tag, name, s.Err); err != nil {
+			return err
+		}
+		if _, err := fmt.Fprintln(s.Out, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// pushImage runs docker push, so that the logins of the user apply.
+func pushImage(ctx context.Context, e *docker.Engine, tag, name string, output io.Writer) error {
+	if err := e.TagForOthers(ctx, tag, name); err != nil {
+		return err
+	}
+	push := exec.CommandContext(ctx, "docker", "--host", e.Host(), "push", "--", name)
+	push.Stdout, push.Stderr = output, output
+	if err := push.Run(); err != nil {
+		return fmt.Errorf("push the image %s: %w", name, err)
+	}
+	return nil
+}
+
+// clusterTarget returns the target of the environment if that is a cluster, else nil. The plan reports invalid files.
+func (b Build) clusterTarget() map[string]string {
+	if b.Environment == "" {
+		return nil
+	}
+	e, _ := environment.Read(b.Dir, b.Environment)
+	if about, _ := targetkeys.Find(e.Target["handler"]); !about.IsCluster() {
+		return nil
+	}
+	return e.Target
+}
+
+// pinPulled adds their digests to the names of pulled images for a cluster. A node pulls whenever it gets a machine,
+// and the tag may stand for another image by then.
+func (b Build) pinPulled(ctx context.Context, e *docker.Engine, lock template.Lock) (err error) {
+	if b.clusterTarget() == nil {
+		return nil
+	}
+	for _, locked := range lock.Components {
+		if p := locked.Properties; err == nil && !cluster.IsBuilt(p) {
+			p[model.DockerImage], err = e.Pinned(ctx, p[model.DockerImage])
+		}
+	}
+	return err
+}
+
+// Push sends the images that were built for a cluster to its registry. It runs when a plan has been accepted, because
+// that names the files which an image should not publish.
+func (b Build) Push(ctx context.Context) error {
+	own := b.clusterTarget()
+	if own == nil || !build.MayHaveImages(b.Dir) {
+		return nil
+	}
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return err
+	}
+	t, err := deployment.ReadBuilt(root, b.Dir, b.Environment)
+	if err != nil {
+		return err
+	}
+	images := cluster.BuiltImages(own, t)
+	if len(images) == 0 {
+		return nil
+	}
+	return withEngine(ctx, func(e *docker.Engine) error {
+		for _, name := range slices.Sorted(maps.Keys(images)) {
+			b.Progress("pushing " + name)
+			var output strings.Builder
+			if err := pushImage(ctx, e, images[name], name, &output); err != nil {
+				lines := strings.Split(strings.TrimSpace(output.String()), "\n")
+				return fmt.Errorf("%w; nothing was changed; check engine.registry and docker login\n  | %s",
+					err, lines[len(lines)-1])
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,290 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/agefile"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/backup"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/server"
+)
+
+// backupOptions are the flags of manage backup and manage restore.
+type backupOptions struct {
+	site, passphraseFile string
+	withoutMachines      bool
+}
+
+func (o *backupOptions) addFlags(cmd *cobra.Command, s cli.Streams) *cobra.Command {
+	cmd.Args = cobra.ExactArgs(1)
+	cmd.Flags().StringVar(&o.site, "site", "", "the application; by default the current folder")
+	cmd.Flags().StringVar(&o.passphraseFile, "passphrase-file", "", "a file with the passphrase of the backup")
+	reach.InEnvironments(s, cmd)
+	return cmd
+}
+
+// passphrase returns "" if the user names none.
+func (o *backupOptions) passphrase(cmd *cobra.Command) (string, error) {
+	if !cmd.Flags().Changed("passphrase-file") {
+		return "", nil
+	}
+	text, err := os.ReadFile(o.passphraseFile)
+	if phrase := strings.TrimRight(string(text), "\r\n"); phrase != "" {
+		return phrase, err
+	}
+	return "", fmt.Errorf("read the passphrase: %w", cmp.Or(err, errors.New(o.passphraseFile+" is empty")))
+}
+
+func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := &backupOptions{}
+	return o.addFlags(&cobra.Command{
+		Use:   "backup FILE",
+		Short: "Write a backup of a running manager",
+		Long: "Writes the state, history, releases, files, secrets and tokens of a manager to a new file, while it runs.\n" +
+			"The file has credentials, and is only encrypted with --passphrase-file.",
+		Example: "  roboconf manage backup shop.backup --at staging --passphrase-file ~/.backup-phrase",
+		RunE:    func(cmd *cobra.Command, args []string) error { return o.backUp(cmd, s, h, args[0]) },
+	}, s)
+}
+
+func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
+	if _, err := os.Lstat(file); err == nil {
+		return fmt.Errorf("%s exists; give the name of a new file", file)
+	}
+	passphrase, err := o.passphrase(cmd)
+	if err != nil {
+		return err
+	}
+	d, err := h.Site(cmd.Context(), o.site)
+	if err != nil {
+		return err
+	}
+	var m backup.Manifest
+	err = atomicfile.WriteFunc(file, 0o600, func(w io.Writer) error {
+		return agefile.Encrypt(w, passphrase, func(w io.Writer) (err error) {
+			m, err = downloadBackup(cmd.Context(), d.Client, w)
+			return err
+		})
+	})
+	if err != nil {
+		return fmt.Errorf("write %s: %w", file, err)
+	}
+	if passphrase == "" {
+		s.Say("the file has passwords and keys, and is not encrypted; --passphrase-file does that")
+	}
+	if m.Immovable != "" {
+		s.Say("it can only be restored with --without-machines: %s", m.Immovable)
+	}
+	_, err = fmt.Fprintln(s.Out, s.Clean(file+" has the backup of "+deployment.In(m.Application, m.Environment)))
+	return err
+}
+
+// downloadBackup writes a backup, and verifies it meanwhile.
+func downloadBackup(ctx context.Context, c *client.Client, w io.Writer) (backup.Manifest, error) {
+	in, out := io.Pipe()
+	copied := make(chan error, 1)
+	go func() {
+		copied <- client.Copy(ctx, c, api.GetBackup, api.None{}, io.MultiWriter(w, out))
+		_ = out.Close() // closing a pipe does not fail
+	}()
+	m, err := backup.Verify(in)
+	_ = in.CloseWithError(err)
+	return m, cmp.Or(<-copied, err)
+}
+
+func restoreManagerCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := &backupOptions{}
+	cmd := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Start a manager from a backup, which takes over the running agents",
+		Long: "Restores a manager on this host, or on the one that the environment names now. It takes over hosts and machines\n" +
+			"of clouds that it reaches over SSH. No service is restarted, and a former manager ends. No deployment is replaced.\n" +
+			"If the folder of --site does not exist, it gets the files of the application from the backup.\n" + reach.ConfirmHelp +
+			"Exit code: 0 restored, 1 restored but not every agent answers, 2 an error.",
+		Example: "  roboconf manage restore shop.backup --site shop --at staging",
+		RunE:    func(cmd *cobra.Command, args []string) error { return o.restore(cmd, s, h, args[0]) },
+	}
+	cmd.Flags().BoolVar(&o.withoutMachines, "without-machines", false, "take no machine over: nothing is deployed afterwards")
+	reach.AddConfirm(cmd)
+	return o.addFlags(cmd, s)
+}
+
+// backupFile is a backup that was verified.
+type backupFile struct {
+	backup.Manifest
+	open func() io.Reader
+}
+
+func readBackup(f *os.File, passphrase string) (b backupFile, err error) {
+	info, err := f.Stat()
+	if err == nil {
+		b.open, err = agefile.Decrypt(f, info.Size(), passphrase)
+	}
+	if err == nil {
+		b.Manifest, err = backup.Verify(b.open())
+	}
+	if errors.Is(err, agefile.ErrEncrypted) {
+		err = fmt.Errorf("%w; add --passphrase-file", err)
+	}
+	return b, err
+}
+
+func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
+	passphrase, err := o.passphrase(cmd)
+	if err != nil {
+		return err
+	}
+	f, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	b, err := readBackup(f, passphrase)
+	if err != nil {
+		return fmt.Errorf("read %s: %w", file, err)
+	}
+	dir, environment := deployment.SplitReference(cmp.Or(o.site, appdir.Current()))
+	if environment != b.Environment {
+		return fmt.Errorf("%s is a backup of %s; restore it %s", file, deployment.In(b.Application, b.Environment),
+			b.place())
+	}
+	if reach.UsesLogin(deployment.In(dir, environment)) {
+		return errors.New("a restore needs the host of the new manager, but this application is reached with a token; " +
+			"log out or unset ROBOCONF_MANAGER, and name the host with manager = ssh://USER@HOST or run this there")
+	}
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		if err := b.writeFiles(dir); err != nil {
+			return fmt.Errorf("write the files of %s: %w", b.Application, err)
+		}
+		s.Say("%s has the files of %s from the backup", dir, b.Application)
+	}
+	c, disconnect, err := connectRestored(cmd.Context(), s, h, dir, environment)
+	if err != nil {
+		return err
+	}
+	defer disconnect()
+	reach.AnswerQuestions(cmd, s, c)
+	if err := b.send(cmd.Context(), *c, o.withoutMachines, s.Report); err != nil {
+		return err
+	}
+	return b.sayRestored(cmd.Context(), s, h, c, dir)
+}
+
+func (b backupFile) place() string {
+	if b.Environment == "" {
+		return "without --at"
+	}
+	return "with --at " + shellword.Join(b.Environment)
+}
+
+// writeFiles makes the folder of the application.
+func (b backupFile) writeFiles(dir string) error {
+	all, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-restore-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(all)
+	if _, err := backup.Unpack(b.open(), all); err != nil {
+		return err
+	}
+	return os.Rename(filepath.Join(all, backup.Files, b.Application), dir)
+}
+
+// connectRestored returns a client of the host that the files name for the manager, wherever the former one is.
+func connectRestored(
+	ctx context.Context, s cli.Streams, h *reach.Host, dir, environment string,
+) (_ *client.Client, end func(), err error) {
+	var r *remote.Application
+	if environment != "" {
+		if r, err = h.OpenRemote(dir, environment, remote.Options{Progress: s.Report}); err != nil {
+			return nil, nil, err
+		}
+	}
+	if r == nil {
+		var g *server.Gateway
+		if g, err = h.LocalGateway(deployment.In(dir, environment)); err != nil {
+			return nil, nil, err
+		}
+		c, disconnect := g.Connect()
+		return c, func() { _ = disconnect() }, nil // requests have reported what matters
+	}
+	takeBack, err := r.Lend(ctx, true)
+	end = func() {
+		if takeBack != nil {
+			if err := takeBack(context.WithoutCancel(ctx)); err != nil {
+				s.Say("%v", err)
+			}
+		}
+		_ = r.Close() // as above
+	}
+	if err != nil {
+		end()
+	}
+	return r.Client(), end, err
+}
+
+// send restores the backup. After a question it begins again, which the client cannot do with a body.
+func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines bool, progress func(string)) error {
+	ask := c.Confirm
+	for c.Confirm = nil; ; {
+		q := api.RestoreRequest{Body: api.Body{Content: b.open()}, WithoutMachines: withoutMachines}
+		err := client.Stream(ctx, &c, api.PostRestore, q, func(text string) error { progress(text); return nil })
+		if !errors.Is(err, api.ErrConfirm) {
+			return err
+		}
+		answer, err := ask(ctx, err)
+		if err != nil {
+			return err
+		}
+		c.Caller.Confirmed = cmp.Or(answer, " ") // an empty answer is a wrong one
+	}
+}
+
+func (b backupFile) sayRestored(ctx context.Context, s cli.Streams, h *reach.Host, c *client.Client, dir string) error {
+	v, err := c.View(ctx)
+	if err != nil {
+		return err
+	}
+	started, _ := v.App.Info()
+	fmt.Fprintln(s.Out, s.Clean(fmt.Sprintf("%s is restored from the backup of %s: %d of %d started",
+		deployment.In(b.Application, b.Environment), b.Time.Local().Format(time.DateTime),
+		started[lifecycle.DeployedStarted], len(v.App.Statuses))))
+	if of := appdir.SelectorOf(dir, b.Environment); b.Environment == "" {
+		s.Say("%s deploys it", of.Command("up"))
+	} else {
+		s.Say("push your current files next; %s shows what differs", of.Command("plan"))
+	}
+	if root, err := deployment.Root(os.Getenv); err == nil && b.Environment != "" {
+		e, _ := environment.Open(dir, b.Environment) // it was read for the restore
+		if f, err := h.At(root).Find(deployment.In(dir, b.Environment)); err == nil &&
+			e.Manager != (environment.Host{}) {
+			s.Say("commands of this host reach the new manager after you delete the state of the former one: %s", f.Dir)
+		}
+	}
+	if silent := v.App.SilentMachines(); silent != nil {
+		s.Say("the agents of %s have not answered, so their states are those of the backup", strings.Join(silent, ", "))
+		return cli.ErrProblems
+	}
+	return nil
+}

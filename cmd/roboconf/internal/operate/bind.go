@@ -1,0 +1,157 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// BindCommand returns roboconf bind.
+func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var none bool
+	var format string
+	cmd := &cobra.Command{
+		Use:   "bind [APPLICATION [PREFIX [OTHER...]]]",
+		Short: "Let an application import variables of others",
+		Long: "An application can import variables that others export: \"external PREFIX.variable\" in its graph, and exports-prefix = PREFIX in\n" +
+			"the descriptor of the other one. Both must run in one deployment, see roboconf up --domain. This command binds them.\n" +
+			"Without OTHER it takes the only application that exports the prefix. Without PREFIX it lists what is imported.",
+		Example: "  roboconf up --domain demo samples/lamp\n  roboconf up --domain demo shop\n  roboconf bind shop Lamp",
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+			return bindArguments(cmd.Context(), h, args), cobra.ShellCompDirectiveNoFileComp
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) < 2 {
+				if none {
+					return errors.New("unbind: name the application and the prefix")
+				}
+				return listBindings(cmd.Context(), s, h, args, format)
+			}
+			f, err := h.Site(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			to := args[2:]
+			if len(to) == 0 && !none {
+				if to, err = exporters(cmd.Context(), f, args[1]); err != nil {
+					return err
+				}
+			}
+			if err := f.Operate(cmd.Context(), manager.Bind{Prefix: args[1], Apps: to}); err != nil {
+				return err
+			}
+			if none {
+				s.Say("%s gets %s from nobody now", f.Name, args[1])
+			} else {
+				s.Say("%s gets %s from %s", f.Name, args[1], strings.Join(to, ", "))
+			}
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&none, "none", false, "end the binding")
+	cmd.Flags().StringVar(&format, "format", "text", "of the list: text or json")
+	return cmd
+}
+
+// exporters returns the only application that exports a prefix.
+func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, error) {
+	all, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
+	if err != nil {
+		return nil, err
+	}
+	var imported []string
+	for _, e := range all {
+		switch found := append(e.Bound, e.Others...); {
+		case e.Prefix != prefix:
+			imported = append(imported, e.Prefix)
+		case len(found) == 1:
+			return found, nil
+		case len(found) > 1:
+			return nil, fmt.Errorf("bind %s of %s: several applications export it, name one: %s", prefix, f.Name, strings.Join(found, ", "))
+		default:
+			st, err := f.Status(ctx)
+			return nil, cmp.Or(err, fmt.Errorf("bind %s of %s: no application of the deployment exports it; "+
+				"add one with roboconf up --domain %s DIR", prefix, f.Name, st.Domain))
+		}
+	}
+	if imported == nil {
+		return nil, fmt.Errorf("bind %s of %s: it imports nothing from other applications", prefix, f.Name)
+	}
+	return nil, fmt.Errorf("bind %s of %s: it does not import that, but %s", prefix, f.Name, strings.Join(imported, ", "))
+}
+
+// binding is a line of the list.
+type binding struct {
+	Application string `json:"application"`
+	api.External
+}
+
+func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []string, format string) error {
+	folders, err := h.Chosen(ctx, args)
+	if err != nil && len(folders) == 0 {
+		return err
+	} else if err != nil {
+		s.Say("skipped: %v", err)
+	}
+	all := []binding{}
+	for _, f := range folders {
+		list, err := client.Get(ctx, f.Client, api.GetExternals, api.None{})
+		if err != nil {
+			return err
+		}
+		for _, e := range list {
+			all = append(all, binding{f.Name, e})
+		}
+	}
+	if format == "json" {
+		return cli.WriteJSON(s.Out, all, "")
+	}
+	if len(all) == 0 {
+		s.Say("no application here imports variables of others")
+		return nil
+	}
+	var rows [][]string
+	for _, b := range all {
+		rows = append(rows, []string{b.Application, b.Prefix, dashed(b.Bound), dashed(b.Others)})
+	}
+	return s.Styles().Table(s.Out, []string{"APPLICATION", "PREFIX", "FROM", "NOT BOUND"}, rows,
+		func(int, int) theme.Role { return theme.Text })
+}
+
+func dashed(names []string) string {
+	if len(names) == 0 {
+		return "-"
+	}
+	return strings.Join(names, ", ")
+}
+
+// bindArguments completes an application, then a prefix that it imports, then applications that export it.
+func bindArguments(ctx context.Context, h *reach.Host, args []string) (words []string) {
+	folders, _ := h.Chosen(ctx, args[:min(len(args), 1)])
+	for _, f := range folders {
+		if len(args) == 0 {
+			words = append(words, f.Name)
+			continue
+		}
+		list, _ := client.Get(ctx, f.Client, api.GetExternals, api.None{})
+		for _, e := range list {
+			if len(args) == 1 {
+				words = append(words, e.Prefix)
+			} else if e.Prefix == args[1] {
+				words = append(words, append(e.Others, e.Bound...)...)
+			}
+		}
+	}
+	return words
+}

@@ -1,0 +1,116 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+type deadLettersOptions struct {
+	site, format string
+	most         int
+}
+
+// LettersCommand returns roboconf dead-letters.
+func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := deadLettersOptions{}
+	cmd := &cobra.Command{
+		Use:   "dead-letters",
+		Short: "Manage messages that could not be processed",
+		Long: "A message that its receiver could not read, or that the broker gave up on, becomes a dead letter. The reason is kept with it.\n" +
+			"Up to 10,000 dead letters are kept, for 7 days. You can list, show, replay and delete them.",
+		Args: cobra.NoArgs,
+	}
+	cmd.PersistentFlags().StringVar(&o.site, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	cmd.PersistentFlags().StringVar(&o.format, "format", "text", "text or json")
+	cli.CompleteWords(cmd, "format", "text", "json")
+	list := &cobra.Command{
+		Use: "list", Short: "List dead letters, oldest first", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: "list", Most: o.most})
+		},
+	}
+	list.Flags().IntVar(&o.most, "most", 100, "maximum number to list")
+	show := &cobra.Command{
+		Use: "show REF...", Short: "Show dead letters and their content", Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: "show", Names: args})
+		},
+	}
+	cmd.AddCommand(list, show, o.changing(s, h, "replay", "Publish dead letters again to their original destination"),
+		o.changing(s, h, "purge", "Delete dead letters"))
+	return cmd
+}
+
+// changing returns a command that changes the given dead letters, or all with --all.
+func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short string) *cobra.Command {
+	all := false
+	cmd := &cobra.Command{
+		Use: do + " (REF... | --all)", Short: short,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if all == (len(args) > 0) {
+				return fmt.Errorf("%s: give the references of dead letters, or --all", do)
+			}
+			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: do, Names: args})
+		},
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "all dead letters")
+	return cmd
+}
+
+func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, q api.LetterRequest) error {
+	if o.format != "text" && o.format != "json" {
+		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+	}
+	f, err := h.Site(ctx, o.site)
+	if err != nil {
+		return err
+	}
+	reach.NameImplied(s, o.site, f)
+	found, err := client.Get(ctx, f.Client, api.PostLetters, q)
+	if err != nil {
+		return err
+	}
+	if o.format == "json" {
+		return cli.WriteJSON(s.Out, found, "")
+	}
+	s = s.Cleaned()
+	switch q.Do {
+	case "list":
+		return listLetters(s, found)
+	case "show":
+		for _, l := range found.List {
+			fmt.Fprintf(s.Out, "%s  %s %s\n  from queue %s at %s: %s\n  published to %s with %s, %d bytes\n%s\n", l.Ref,
+				cmp.Or(l.Type, "(no type)"), l.ID,
+				l.Queue, l.At.Local().Format("2006-01-02 15:04:05"), strings.TrimSpace(l.Reason+" "+l.Detail), l.Exchange, l.Key, l.Size, l.Body)
+		}
+		return nil
+	}
+	_, err = fmt.Fprintf(s.Out, "%s: %s\n", q.Do,
+		locale.Count(s.Language(), found.Count, "%d dead letter", "%d dead letters"))
+	return err
+}
+
+func listLetters(s cli.Streams, found api.Letters) error {
+	if len(found.List) == 0 {
+		s.Say("no dead letters")
+		return nil
+	}
+	var rows [][]string
+	for _, l := range found.List {
+		rows = append(rows, []string{
+			l.Ref, cmp.Or(l.Type, "-"), display.Ago(l.At), strings.TrimSpace(l.Reason + " " + l.Detail), fmt.Sprint(l.Size), l.Queue,
+		})
+	}
+	return s.Styles().Table(s.Out, []string{"REF", "TYPE", "AGE", "REASON", "BYTES", "QUEUE"}, rows, nil)
+}

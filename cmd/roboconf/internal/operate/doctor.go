@@ -1,0 +1,107 @@
+package operate
+
+import (
+	"cmp"
+	"errors"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/doctor"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// DoctorCommand returns roboconf doctor.
+func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var format, at string
+	cmd := &cobra.Command{
+		Use:   "doctor [DIR]",
+		Short: "Check whether this host has everything that the workbench needs",
+		Long: "Checks the terminal, the container engine, the broker, the package sources, the disk and the agent.\n" +
+			"For each problem it prints a solution. It changes nothing. Simulations need none of this.\n" +
+			"With --at it checks an environment instead: hosts, accounts, images, sizes, quotas. If its manager is on another host, the checks\n" +
+			"run there, with the files and the access to hosts that a push gives it; both are taken back unless the application is deployed.\n" +
+			"Exit code: 0 no problem, 1 problems found.",
+		Example: "  roboconf doctor\n  roboconf doctor --format json\n  roboconf doctor --at staging",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			write := map[string]func(cli.Streams,
+				[]api.Requirement) error{"text": writeHealth, "json": writeHealthJSON}[format]
+			var needs []api.Requirement
+			if at == "" && len(args) > 0 {
+				return errors.New("name the environment to check: roboconf doctor " + shellword.File(args[0]) + " --at NAME; without a folder, this host is checked")
+			}
+			if at != "" {
+				d, err := h.ConnectFiles(cmd, s, appdir.Of(args), at) // that host has the credentials
+				if err != nil {
+					return err
+				}
+				found, err := client.Get(cmd.Context(), d.Client, api.GetPreflight, api.PreflightQuery{Named: true})
+				if err != nil {
+					return err
+				}
+				needs = found.Needs
+			} else {
+				needs = doctor.Check(cmd.Context(), doctor.Local(s.Out, reach.AgentWord))
+			}
+			if err := cmd.Context().Err(); err != nil {
+				return err
+			}
+			if err := write(s, needs); err != nil {
+				return err
+			}
+			if lacking(needs) > 0 {
+				return cli.ErrProblems
+			}
+			return nil
+		},
+	}
+	cli.FormatFlag(cmd, &format, "text or json (one object)", "text", "json")
+	cmd.Flags().StringVar(&at, "at", "", "the environment to check, see roboconf push")
+	appdir.CompleteEnvironments(cmd, "at")
+	return cmd
+}
+
+func lacking(needs []api.Requirement) int {
+	n := 0
+	for _, need := range needs {
+		if !need.Fine() {
+			n++
+		}
+	}
+	return n
+}
+
+func writeHealthJSON(s cli.Streams, needs []api.Requirement) error {
+	return cli.WriteJSON(s.Out, struct {
+		Fine   bool              `json:"fine"`
+		Checks []api.Requirement `json:"checks"`
+	}{lacking(needs) == 0, needs}, "")
+}
+
+// writeHealth prints a line for each check, and a solution below each problem.
+func writeHealth(s cli.Streams, needs []api.Requirement) error {
+	lang := s.Language()
+	looks := s.Styles()
+	for _, n := range needs {
+		sign := looks.Paint(theme.Good, "ok")
+		if !n.Fine() {
+			sign = looks.Paint(theme.Severe, "--")
+		}
+		text := sign + "  " + locale.In(lang, "%s: %s", locale.Say(lang, n.Name), locale.Say(lang, cmp.Or(n.Problem, n.Found))) + "\n"
+		if n.Fix != "" {
+			text += "    " + locale.Say(lang, n.Fix) + "\n"
+		}
+		if _, err := io.WriteString(s.Cleaned().Out, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,223 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+)
+
+// DownCommand returns roboconf down.
+func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var volumes bool
+	cmd := &cobra.Command{
+		Use:   "down [DIR|NAME]",
+		Short: "Undeploy an application and remove its machines",
+		Long: "Undeploys the application, then removes its machines, and with the last application of a deployment its broker and its state.\n" +
+			"Without a manager, it starts one for the recipes on hosts and on machines with connect = ssh; other machines are found\n" +
+			"by their labels and ended without recipes. It works from any folder, and you can run it again.\n" +
+			"Without an argument: the application of this folder or, if the folder has no application, the only deployment of\n" +
+			"this host. That can be one in an environment; then the command names it first.\n" +
+			reach.ConfirmHelp +
+			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe of an environment failed,\n" +
+			"2 the command failed.",
+		Example: "  roboconf down samples/lamp\n  roboconf down Lamp",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return takeDown(cmd, s, h, args, volumes)
+		},
+	}
+	cmd.Flags().BoolVar(&volumes, "volumes", false,
+		"also remove the volumes of its machines (machine.volumes), and its generated passwords")
+	reach.AddConfirm(cmd)
+	addLost(cmd)
+	return cmd
+}
+
+func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, volumes bool) error {
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return err
+	}
+	what := h.DeployedAs(root, appdir.Of(args))
+	if len(args) == 0 && !reach.UsesLogin(what) {
+		if what, err = meant(s, h, root, volumes); err != nil {
+			return err
+		}
+	}
+	d, disconnect, err := h.Connect(what, remote.Options{Progress: s.Report}, nil)
+	if err != nil {
+		return err
+	}
+	reach.NameImplied(s, what, d)
+	reach.AnswerQuestions(cmd, s, d.Client)
+	err = remove(cmd.Context(), s, d, api.RemovalRequest{Lost: lostHosts(cmd), Volumes: volumes})
+	if !errors.Is(err, api.ErrNoDeployment) {
+		return errors.Join(err, disconnect())
+	}
+	s.Say("nothing to undeploy: %s", notDeployed(d.Selector()))
+	return errors.Join(disconnect(), leaveVolumes(cmd, s, h, what, volumes))
+}
+
+// leaveVolumes names or removes the volumes that an earlier deployment has kept.
+func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string, remove bool) error {
+	dir, name := deployment.SplitReference(what)
+	if !mayHaveVolumes(h, dir, name, remove) {
+		return nil
+	}
+	d, err := h.ConnectFiles(cmd, s, dir, name)
+	var all []api.Volume
+	if err == nil {
+		all, err = client.Get(cmd.Context(), d.Client, api.GetVolumes, api.None{})
+	}
+	all = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Own })
+	if !remove {
+		kept := api.KeptVolumes{Volumes: len(all)}
+		kept.CloudVolumes = slices.DeleteFunc(all, func(v api.Volume) bool { return !v.Cloud })
+		display.SayVolumes(s, appdir.SelectorOf(dir, name), api.Removal{Environment: name, KeptVolumes: kept})
+		return nil // there was nothing to undeploy, whatever the cloud says
+	}
+	if err != nil && name == "" { // no failure, because a host need not have an engine
+		s.Say("no volume was removed: %v", err)
+		return nil
+	}
+	if err != nil || len(all) == 0 {
+		return err
+	}
+	var names []string
+	for _, v := range all {
+		names = append(names, v.Name)
+	}
+	return removeVolumes(cmd, s, d.Client, names)
+}
+
+// mayHaveVolumes reports whether leaveVolumes has to look for some.
+func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
+	if name == "" {
+		return remove && appdir.IsApplication(dir)
+	}
+	e, err := environment.Read(dir, name)
+	if err != nil || !remove && reach.ManagerHost(dir, name) != "" { // that host would need the files
+		return false
+	}
+	p, err := h.Platforms().ForEnvironment(e.Target)
+	return err == nil && !p.HostsStay // the volumes of hosts are folders
+}
+
+// remove removes the application, and says how that went.
+func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalRequest) error {
+	removal, err := d.Remove(ctx, q, s.Report)
+	switch {
+	case errors.Is(err, api.ErrMistaken):
+		s.Say("%v", err)
+		return cli.ErrProblems
+	case errors.Is(err, api.ErrNoDeployment):
+		return err
+	case err != nil && ctx.Err() != nil && d.Environment != "":
+		s.Say("machines may be left, and cost money; to remove them, run %s again", d.Selector().Removal())
+		return err
+	case errors.Is(err, api.ErrHostsAway):
+		flag := shellword.Join("--lost", api.Arg(err, "hosts"))
+		return fmt.Errorf("%w; if it is gone for good: %s %s", err, d.Selector().Removal(), flag)
+	case removal.Name == "":
+		return err
+	}
+	format := "%s is undeployed and its machines are removed\n"
+	if removal.Unclean != nil {
+		format = "the machines of %s are removed, but not every recipe succeeded\n"
+	}
+	if _, err := fmt.Fprintf(s.Out, format, removal.Name); err != nil {
+		return err
+	}
+	display.SayVolumes(s, d.Selector(), removal)
+	if err == nil && removal.Unclean != nil && removal.Environment != "" {
+		return cli.ErrProblems
+	}
+	return err
+}
+
+// notDeployed says that an application does not run at a place. It names no other place, because the user wants to
+// remove something.
+func notDeployed(of appdir.Selector) string {
+	what := cmp.Or(of.Application, "this folder")
+	if of.Environment == "" {
+		return what + " is not deployed on this host"
+	}
+	return what + " is not deployed in " + of.Environment
+}
+
+// meant returns the deployment to remove if the user names none: that of the current folder, or the only one. If the
+// current folder contains an application that is not deployed, no other deployment is chosen; its volumes may be meant.
+func meant(s cli.Streams, h *reach.Host, root string, volumes bool) (string, error) {
+	here := h.DeployedAs(root, appdir.Current())
+	all, err := h.At(root).List()
+	if _, wrong := h.At(root).Find(here); !errors.Is(wrong, api.ErrNoDeployment) {
+		return here, nil
+	}
+	if err != nil || len(all) == 0 || volumes && appdir.IsApplication(appdir.Current()) {
+		return here, err
+	}
+	if len(all) == 1 && !appdir.IsApplication(appdir.Current()) {
+		return all[0].Domain, nil
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", fmt.Errorf("find the folder: %w", err)
+	}
+	for _, f := range all {
+		s.Say("%s is not deployed on this host, but %s (%s) is; to remove that one, run %s", dir, f.Name, f.Reference(),
+			appdir.SelectorOf(f.Source, f.Environment).Removal())
+	}
+	return "", cli.ErrProblems
+}
+
+// addLost adds the flag that gives hosts up. It is one text, so that it reaches the host of a manager as typed.
+func addLost(cmd *cobra.Command) {
+	cmd.Flags().String("lost", "", "give up these hosts, separated by commas, if they do not answer: they are gone for good")
+}
+
+// lostHosts returns the hosts that the user gives up.
+func lostHosts(cmd *cobra.Command) []string {
+	text, _ := cmd.Flags().GetString("lost") // a command without the flag gives up none
+	return strings.Fields(strings.ReplaceAll(text, ",", " "))
+}
+
+// DestroyCommand returns roboconf destroy.
+func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var volumes bool
+	cmd := &cobra.Command{
+		Use:   "destroy [DIR|NAME] --at ENVIRONMENT",
+		Short: "Remove an application from an environment",
+		Long: "Undeploys the application in an environment, and removes its machines. It is roboconf down, but the environment must be named.\n" +
+			reach.ConfirmHelp +
+			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe failed, 2 the command failed.",
+		Example: "  roboconf destroy samples/lamp --at staging",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if _, environment := deployment.SplitReference(appdir.Of(args)); environment == "" {
+				return errors.New("name an environment with --at; roboconf down removes what runs on this host")
+			}
+			return takeDown(cmd, s, h, args, volumes)
+		},
+	}
+	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (machine.volumes)")
+	reach.AddConfirm(cmd)
+	addLost(cmd)
+	return cmd
+}

@@ -1,0 +1,90 @@
+package operate
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/fault"
+)
+
+type faultOptions struct{ format string }
+
+// FaultCommand returns roboconf fault.
+func FaultCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := faultOptions{}
+	cmd := &cobra.Command{
+		Use:   "fault [FAULT [PATH] [HOW MUCH]]",
+		Short: "Inject faults into a deployment, or end them",
+		Long: "Injects a fault into a deployment, then lists the active faults. Without a fault, only lists them.\n" +
+			"PATH is the path of a machine. If its manager is not running, roboconf up starts it.\n" +
+			"\n" +
+			fault.Table().Help() +
+			"\n" +
+			reach.ConfirmHelp +
+			"All faults end with the manager.",
+		Example: "  roboconf fault kill /app1\n  roboconf fault --site Lamp delay /back 200ms\n  roboconf fault broker restart\n  roboconf fault heal",
+		Args:    cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd, s, h, args)
+		},
+		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+			if len(args) == 1 && args[0] == "broker" {
+				return []string{"restart", "start", "stop"}, cobra.ShellCompDirectiveNoFileComp
+			}
+			if len(args) > 0 {
+				return nil, cobra.ShellCompDirectiveNoFileComp
+			}
+			return append(fault.Table().Verbs(), "list"), cobra.ShellCompDirectiveNoFileComp
+		},
+	}
+	cmd.Flags().String("site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
+	cli.CompleteWords(cmd, "format", "text", "json")
+	reach.AddConfirm(cmd)
+	return cmd
+}
+
+func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, words []string) error {
+	ctx := cmd.Context()
+	if o.format != "text" && o.format != "json" {
+		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+	}
+	f, err := h.SiteToChange(cmd, s)
+	if err != nil {
+		return err
+	}
+	done := "" // some faults leave nothing to list
+	if line := strings.Join(words, " "); line != "" && line != "list" {
+		what, err := fault.Read(line)
+		if err == nil {
+			err = client.Post(ctx, f.Client, api.PostFault, api.FaultRequest{Fault: what.Fault()})
+		}
+		if err != nil {
+			return err
+		}
+		done = line + ": done; "
+	}
+	st, err := f.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if o.format == "json" {
+		return cli.WriteJSON(s.Out, append([]api.Fault{}, st.Faults...), "")
+	}
+	if len(st.Faults) == 0 {
+		s.Say("%s%s has no active faults", done, f.Name)
+		return nil
+	}
+	var rows [][]string
+	for _, a := range st.Faults {
+		rows = append(rows, []string{a.Fault, display.Ago(a.Since), f.Selector().CommandWith("fault", a.Ends)})
+	}
+	return s.Styles().Table(s.Out, []string{"FAULT", "SINCE", "TO END IT"}, rows, nil)
+}

@@ -1,0 +1,135 @@
+package operate
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// OrphansCommand returns roboconf orphans.
+func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:   "orphans [DIR|NAME]",
+		Short: "List machines and volumes that no deployment knows",
+		Long: "Lists what is labelled for the application in an environment, but that its manager does not know: after a crash, or after the folder\n" +
+			"of a deployment was lost. Machines that have expired are listed too, unless the environment is protected.\n" +
+			"It also works when the application is not deployed any more.\n" +
+			"What a manager on another host made is marked: it may still be needed there, or that host may be gone. roboconf clean removes the rest.\n" +
+			"Hosts that do not answer are named after the list.\n" +
+			"Exit code: 0 there are none, 1 there are some, 2 a host could not be asked, or the command failed.",
+		Example: "  roboconf orphans --at staging",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			_, list, err := orphansOf(cmd, s, h, appdir.Of(args))
+			if err := writeOrphans(s, format, list, err); err != nil {
+				return err
+			}
+			if err == nil && len(list) > 0 {
+				err = cli.ErrProblems
+			}
+			return err
+		},
+	}
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+// CleanCommand returns roboconf clean.
+func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	yes, q := false, api.CleanRequest{}
+	cmd := &cobra.Command{
+		Use:   "clean [DIR|NAME]",
+		Short: "Remove machines and volumes that no deployment knows",
+		Long: "Removes what roboconf orphans lists, after a question. Volumes with data for the next machine stay, unless you add --kept.\n" +
+			"What another manager made stays, unless you add --lost with the name that roboconf orphans shows: do that if its host is gone for good.",
+		Example: "  roboconf clean --at staging\n  roboconf clean --at staging --lost shop-1a2b3c4d",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			d, list, listErr := orphansOf(cmd, s, h, appdir.Of(args))
+			q.Orphans = slices.DeleteFunc(list, func(o api.Orphan) bool { return !q.Allows(o) })
+			if err := writeOrphans(s, "text", q.Orphans, listErr); err != nil || len(q.Orphans) == 0 {
+				return cmp.Or(err, listErr)
+			}
+			if !yes {
+				if err := cli.Confirm(cmd.Context(), s, "Remove them?"); err != nil {
+					return err
+				}
+			}
+			if err := client.Post(cmd.Context(), d.Client, api.PostClean, q); err != nil {
+				return err
+			}
+			s.Say("removed: %d", len(q.Orphans))
+			return nil
+		},
+	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.Flags().StringVar(&q.Lost, "lost", "", "also remove what this deployment made, whose manager is gone for good")
+	cmd.Flags().BoolVar(&q.Kept, "kept", false, "also remove volumes that hold data for the next machine")
+	return cmd
+}
+
+// orphansOf finds the orphans of a deployment. Without one, it is known by the environment of the application.
+func orphansOf(
+	cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
+) (d reach.Deployed, list []api.Orphan, err error) {
+	d, err = h.FindDeployed(cmd.Context(), what)
+	dir, environment := deployment.SplitReference(what)
+	if err == nil && environment != "" { // only the host of the manager knows whether it is deployed
+		_, err = client.Get(cmd.Context(), d.Client, api.GetApplications, api.None{})
+	}
+	if errors.Is(err, api.ErrNoDeployment) && environment != "" {
+		d, err = h.ConnectFiles(cmd, s, dir, environment)
+	}
+	if err == nil {
+		list, err = client.List(cmd.Context(), d.Client, api.GetOrphans, api.None{})
+	}
+	return d, list, err
+}
+
+// writeOrphans prints the result of orphansOf. It returns listErr unless the list is only incomplete.
+func writeOrphans(s cli.Streams, format string, list []api.Orphan, listErr error) error {
+	switch {
+	case listErr != nil && !errors.Is(listErr, api.ErrIncomplete):
+		return listErr
+	case format == "json":
+		return cli.WriteJSON(s.Out, append([]api.Orphan{}, list...), "")
+	case len(list) == 0 && listErr == nil:
+		s.Tell("there are none")
+	}
+	for _, o := range list {
+		if _, err := fmt.Fprintln(s.Out, describeOrphan(s.Language(), o)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func describeOrphan(lang diag.Language, o api.Orphan) string {
+	text := locale.In(lang, "%s %s of %s", locale.Say(lang, o.Kind), o.ID, o.Path)
+	add := func(says bool, more i18n.Text, args ...any) {
+		if says {
+			text += "  " + locale.In(lang, more, args...)
+		}
+	}
+	const minute = "2006-01-02 15:04"
+	add(!o.Created.IsZero(), "created %s", o.Created.Format(minute))
+	add(o.Expired(time.Now()), "expired at %s", o.Expires.Local().Format(minute))
+	add(o.Kept, "with data for the next machine")
+	add(!o.Certain, "made by %s on the host %s, which may need it", o.Deployment, cmp.Or(o.Manager, "?"))
+	return text
+}

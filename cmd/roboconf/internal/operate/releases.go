@@ -1,0 +1,109 @@
+package operate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// HistoryCommand returns roboconf history.
+func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:   "history [DIR|NAME]",
+		Short: "List the releases of a deployment",
+		Long: "Lists the releases, the oldest first. Each up, push or back that applies other files makes one.\n" +
+			fmt.Sprintf("The last %d are kept, the last good one, and those that instances still run.\n",
+				deployment.KeptReleases) +
+			"roboconf back --release N returns to one. roboconf logs --actions shows everything that users did.\n" +
+			"\n" +
+			"Results: good (every instance ran it), applied (some instances kept older files), failed, aborted,\n" +
+			"replaced (by the next one, before it had a result).",
+		Example: "  roboconf history samples/lamp\n  roboconf history --at staging --format json",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			f, err := h.FindDeployed(cmd.Context(), appdir.Of(args))
+			if err != nil {
+				return err
+			}
+			list, err := client.Get(cmd.Context(), f.Client, api.GetReleases, api.None{})
+			switch {
+			case err != nil:
+				return err
+			case format == "json":
+				return cli.WriteJSON(s.Out, list, "")
+			case len(list) == 0:
+				s.Say("no release yet; the next change of the files makes the first one")
+				return nil
+			}
+			var rows [][]string
+			for _, r := range list {
+				rows = append(rows, []string{
+					strconv.Itoa(r.Number), r.Applied.Local().Format(time.DateTime), cmp.Or(r.By, "-"),
+					cmp.Or(r.Version, "-"), resultOf(r), changesOf(r),
+				})
+			}
+			head := []string{"RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES"}
+			out := s.Cleaned().Out
+			err = s.Styles().Table(out, head, rows, nil)
+			for _, r := range list {
+				if r.Result == api.ReleaseAborted && r.Reason != "" {
+					fmt.Fprintf(out, "release %d was aborted: %s\n", r.Number, r.Reason)
+				}
+			}
+			return err
+		},
+	}
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+// resultOf says what became of a release, or how far its rollout is.
+func resultOf(r api.Release) string {
+	text := string(r.Result)
+	if r.Rollout != nil {
+		switch text = string(r.Rollout.State); {
+		case r.Rollout.Failed:
+			text = string(api.ReleaseFailed)
+		case r.Rollout.State == manager.RolloutRunning:
+			text = "rolling out"
+		}
+		done, all := r.Rollout.Progress()
+		text += fmt.Sprintf(" %d/%d", done, all)
+	} else if r.Result == api.ReleasePending {
+		text = "starting"
+	}
+	if r.Current {
+		text += ", current"
+	}
+	return text
+}
+
+// changesOf says how a release differs from the one before it.
+func changesOf(r api.Release) string {
+	const most = 2
+	if at := slices.Index(r.Changes, template.LockFile); at >= 0 { // users have no such file
+		r.Changes = slices.Replace(slices.Clone(r.Changes), at, at+1, "images or their settings")
+	}
+	switch {
+	case r.Returns != 0:
+		return fmt.Sprintf("back to release %d", r.Returns)
+	case r.Changed > most:
+		return fmt.Sprintf("%s (+%d)", strings.Join(r.Changes[:min(most, len(r.Changes))], ", "), r.Changed-most)
+	}
+	return cmp.Or(strings.Join(r.Changes, ", "), "-")
+}

@@ -1,0 +1,230 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
+)
+
+type rulesOptions struct {
+	format  string
+	history int
+	page    int
+}
+
+// RulesCommand returns roboconf rules.
+func RulesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := rulesOptions{}
+	cmd := &cobra.Command{
+		Use:   "rules [DIR|NAME]",
+		Short: "Show the rules of a deployment and when they run",
+		Long: "Shows the alarms, then for each rule and job its last result, and when it can run next or why not.\n" +
+			"Then what each probe measures, with a chart, and the commands that run or wait for their turn.\n" +
+			"A new rule only observes: it reports when it would run, until you accept it.\n" +
+			"Exit code: 0 the manager runs, 1 it does not, 2 the deployment cannot be read.",
+		Example: "  roboconf rules samples/lamp\n  roboconf do accept rules tomcats\n  roboconf do freeze rules",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, h, args)
+		},
+	}
+	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
+	cmd.Flags().IntVar(&o.history, "history", 0, "also show this number of past runs, with their instructions")
+	cmd.Flags().IntVar(&o.page, "page", 1, "with --history: 2 shows the runs before those, and so on")
+	cli.CompleteWords(cmd, "format", "text", "json")
+	return cmd
+}
+
+func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
+	if o.format != "text" && o.format != "json" {
+		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+	}
+	if o.page < 1 || o.page > 1 && o.history < 1 {
+		return errors.New("--page counts from 1, and needs --history with the number of runs on a page")
+	}
+	f, err := h.Site(ctx, appdir.Of(args))
+	if err != nil && len(args) == 0 {
+		f, err = h.Site(ctx, "")
+	}
+	if err != nil {
+		return err
+	}
+	st, err := f.Status(ctx)
+	if err != nil {
+		return err
+	}
+	var stopped error
+	if !st.Running {
+		stopped = cli.ErrProblems
+	}
+	v, err := f.View(ctx)
+	a := v.App.Automation
+	if err != nil {
+		return err
+	}
+	var past []api.Record
+	if o.history > 0 {
+		if past, err = f.PastCommands(ctx, f.Name, o.history, o.page); err != nil {
+			return err
+		}
+	}
+	if o.format == "json" {
+		return cmp.Or(cli.WriteJSON(s.Out, rulesJSON{Automation: a, Running: st.Running, History: past}, ""), stopped)
+	}
+	s = s.Cleaned()
+	if err := display.Rules(s, f.Selector(), a, st.Running, time.Now()); err != nil {
+		return err
+	}
+	for _, r := range past {
+		indent := map[bool]string{true: "    "}[r.Kind == "instruction"]
+		fmt.Fprintf(s.Out, "%s %s%s\n", r.At.Local().Format("2006-01-02 15:04:05"), indent, r.Text)
+	}
+	return stopped
+}
+
+// rulesJSON is the answer of roboconf rules. Its scripts are left out: they are files.
+type rulesJSON struct {
+	manager.Automation
+	Scripts struct{}     `json:"scripts,omitzero"`
+	Running bool         `json:"running"` // whether the manager is
+	History []api.Record `json:"history,omitempty"`
+}
+
+type runOptions struct {
+	plan bool
+	wait time.Duration
+}
+
+// RunCommand returns roboconf run.
+func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := runOptions{}
+	cmd := &cobra.Command{
+		Use:   "run COMMAND [NAME=VALUE...]",
+		Short: "Run a script of the folder commands/",
+		Long: "Runs a file of commands/ in a deployment, and shows what became of each instruction. NAME=VALUE gives it a parameter.\n" +
+			"With --plan, shows the instructions with the values of their variables, and changes nothing.\n" +
+			"Ctrl-C ends the display, not the command: roboconf rules shows how to cancel it.\n" +
+			"Instructions that start or stop instances only request that. The last line names those that are not there yet.\n" +
+			"With --wait, the command also waits for them, and says why if one does not get there.\n" +
+			"In a protected environment it needs the name of the environment, typed in or with --confirm.\n" +
+			"Exit code: 0 every instruction was accepted, 1 an instruction failed, 2 it could not run.\n" +
+			"With --wait, it is also 1 if an instance does not reach the requested state in time.",
+		Example: "  roboconf run --plan backup\n  roboconf run --site shop backup\n" +
+			"  roboconf run --wait 5m backup\n  roboconf run @test-alarm",
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			given := map[string]string{}
+			for _, a := range args[1:] {
+				name, value, ok := strings.Cut(a, "=")
+				if !ok && slices.Contains(operation.Table().Verbs(), args[0]) {
+					return fmt.Errorf("%s is an operation; did you mean roboconf do %s?", args[0], shellword.Join(args...))
+				}
+				if !ok || name == "" {
+					return fmt.Errorf("%q is not a parameter: write NAME=VALUE", a)
+				}
+				given[name] = value
+			}
+			f, err := h.SiteToChange(cmd, s)
+			if err != nil {
+				return err
+			}
+			name := strings.TrimSuffix(args[0], ".commands")
+			if o.plan {
+				return planRun(cmd.Context(), s, f, name, given)
+			}
+			return o.run(cmd.Context(), s, f, manager.RunCommand{Command: name, Given: given, By: cmp.Or(os.Getenv("USER"), "")})
+		},
+	}
+	cmd.Flags().String("site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	cmd.Flags().BoolVar(&o.plan, "plan", false, "only show what would be done")
+	cli.DurationFlag(cmd, &o.wait, "wait", 0, "wait at most this long until the instances have the requested states")
+	reach.AddConfirm(cmd)
+	return cmd
+}
+
+func planRun(ctx context.Context, s cli.Streams, f reach.Deployed, name string, given map[string]string) error {
+	lines, err := f.PreviewCommand(ctx, name, given)
+	if err != nil {
+		return fmt.Errorf("run %s: %w", name, err)
+	}
+	for _, l := range lines {
+		fmt.Fprintln(s.Cleaned().Out, l)
+	}
+	return nil
+}
+
+// run runs a command and follows it to its end.
+func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op manager.RunCommand) error {
+	s = s.Cleaned()
+	run, err := f.RunCommand(ctx, op)
+	for _, l := range run.Lines {
+		fmt.Fprintln(s.Out, l)
+	}
+	switch {
+	case errors.Is(err, client.ErrCommandFailed):
+		return cli.ErrProblems
+	case err != nil:
+		return err
+	case o.wait > 0:
+		return o.await(ctx, s, f, run.ID)
+	case len(run.Open) > 0:
+		fmt.Fprintf(s.Out, "not yet in the requested state: %s; see %s, or run with --wait\n", somePaths(run.Open),
+			f.Selector().Command("status"))
+	}
+	return nil
+}
+
+// await waits for the states that a run of a command has requested, and prints the result.
+func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, id string) error {
+	within, cancel := context.WithTimeout(ctx, o.wait)
+	defer cancel()
+	open, err := client.Get(within, f.Client, api.GetResult, api.ResultQuery{Operation: id})
+	of := f.Selector()
+	switch {
+	case err != nil && ctx.Err() == nil && within.Err() != nil:
+		fmt.Fprintf(s.Out, "the requested states are not reached after %s; see %s\n", o.wait, of.Command("status"))
+		return cli.ErrProblems
+	case err != nil:
+		return fmt.Errorf("wait for the requested states: %w", err)
+	case len(open) == 0:
+		fmt.Fprintln(s.Out, "all requested states are reached")
+		return nil
+	}
+	st, err := f.Status(ctx)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(s.Out, "not in the requested state: "+somePaths(open))
+	for _, i := range st.Instances {
+		if slices.Contains(open, i.Path) {
+			fmt.Fprint(s.Out, display.NotStarted(of, i))
+		}
+	}
+	return cli.ErrProblems
+}
+
+// somePaths joins the first paths of a list.
+func somePaths(paths []string) string {
+	const most = 5
+	if len(paths) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(paths[:most], ", "), len(paths)-most)
+	}
+	return strings.Join(paths, ", ")
+}

@@ -1,0 +1,90 @@
+package operate
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+
+	uv "github.com/charmbracelet/ultraviolet"
+	"github.com/charmbracelet/x/term"
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+// ShellCommand returns roboconf shell.
+func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	named := ""
+	cmd := &cobra.Command{
+		Use:   "shell [DIR|NAME] PATH [-- PROGRAM ARGUMENTS...]",
+		Short: "Open a shell on a machine",
+		Long: "Opens a shell on the machine of the instance at PATH, as root, or runs a program there. A machine that is a container has its own\n" +
+			"file system; a machine that is a process has a folder of this host. The exit code is that of the program.",
+		Example: "  roboconf shell /app1\n  roboconf shell --site Lamp /back/mysql -- mysql -e 'show databases'",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			d, err := h.Site(cmd.Context(), named)
+			if err != nil {
+				return err
+			}
+			reach.NameImplied(s, named, d)
+			return shell(cmd.Context(), s, d.Client, api.ShellRequest{Path: withSlash(cmd.Context(), d, args[0]), Command: args[1:]})
+		},
+	}
+	cmd.Flags().StringVar(&named, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	return cmd
+}
+
+func shell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequest) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	t := client.Streams{In: s.In, Out: s.Out, Err: s.Err}
+	if in, err := uv.NewCancelReader(s.In); err == nil { // a regular file cannot be polled
+		defer in.Cancel() // later input is for others
+		t.In = in
+	}
+	if in, out := cli.TerminalOf(s.In), cli.TerminalOf(s.Out); in != nil && out != nil {
+		q.TerminalSize, t.Sizes = sizeOf(out), sizesOf(ctx, out)
+		was, err := term.MakeRaw(in.Fd()) // the machine handles every key itself
+		if err != nil {
+			return fmt.Errorf("use this terminal: %w", err)
+		}
+		defer func() { _ = term.Restore(in.Fd(), was) }() // there is nothing else to try
+	}
+	code, err := c.Shell(ctx, q, t)
+	if err == nil && code != 0 {
+		return cli.ExitCode(code)
+	}
+	return err
+}
+
+func sizeOf(terminal *os.File) api.TerminalSize {
+	if width, height, err := term.GetSize(terminal.Fd()); err == nil && width > 0 {
+		return api.TerminalSize{Width: width, Height: height}
+	}
+	return api.TerminalSize{Width: 80, Height: 24}
+}
+
+// sizesOf sends the size of a terminal after each change, until ctx ends.
+func sizesOf(ctx context.Context, terminal *os.File) <-chan api.TerminalSize {
+	resized, sizes := make(chan os.Signal, 1), make(chan api.TerminalSize)
+	signal.Notify(resized, resizes...)
+	go func() {
+		defer signal.Stop(resized)
+		for pending := (chan api.TerminalSize)(nil); ; {
+			select {
+			case <-resized:
+				pending = sizes
+			case pending <- sizeOf(terminal):
+				pending = nil
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return sizes
+}

@@ -1,0 +1,8 @@
+//go:build !unix
+
+package operate
+
+import "os"
+
+// resizes is empty, because this system has no signal for a resized terminal.
+var resizes []os.Signal

@@ -1,0 +1,139 @@
+// Package operate has the commands that inspect, operate and remove a deployment.
+package operate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+type statusOptions struct {
+	format string
+	wait   time.Duration
+}
+
+// StatusCommand returns roboconf status.
+func StatusCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := statusOptions{}
+	cmd := &cobra.Command{
+		Use:   "status [DIR|NAME]",
+		Short: "Show the state of each instance",
+		Long: "Shows the instances of a deployment, here or in an environment: states, addresses, and why an instance is not started.\n" +
+			"Also shows the release, the open rollout, and the instances that are outdated, with what they need.\n" +
+			"During a rollout with an order: its gate, old and new instances, their weights, and surge copies.\n" +
+			"Without an argument, in a folder that is not deployed, lists all deployments.\n" +
+			"A state is \"not known\" while no manager runs, and until the manager has heard the agent of the machine.\n" +
+			"Exit code: 0 everything is started, 1 something is not, is not known, or a rollout is unfinished,\n" +
+			"2 there is no such deployment, or it cannot be read.",
+		Example: "  roboconf status samples/lamp\n  roboconf status --format json Lamp",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, h, args)
+		},
+	}
+	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per deployment)")
+	cli.DurationFlag(cmd, &o.wait, "wait", 0, "wait at most this long until everything is started")
+	cli.CompleteWords(cmd, "format", "text", "json")
+	return cmd
+}
+
+func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
+	write, known := map[string]func(cli.Streams, api.Status) error{
+		"text": display.Status,
+		"json": func(s cli.Streams, st api.Status) error { return cli.WriteJSON(s.Out, st, "") },
+	}[o.format]
+	if !known {
+		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+	}
+	all, unread := o.read(ctx, h, args, s.Report)
+	if unread != nil && len(all) == 0 {
+		return unread
+	}
+	if len(all) == 0 {
+		s.Say("nothing is deployed on this host; start with roboconf up DIR%s",
+			environment.ElsewhereHint(appdir.Current()))
+	}
+	if o.format == "text" {
+		s = s.Cleaned()
+	}
+	missing := false
+	for _, st := range all {
+		if err := write(s, st); err != nil {
+			return err
+		}
+		missing = missing || !display.Complete(st)
+	}
+	if unread != nil {
+		s.Say("skipped: %v", unread)
+	}
+	if missing || unread != nil {
+		return cli.ErrProblems
+	}
+	return nil
+}
+
+// pollTimeout is how long a manager may take to react to one request of --wait, which keeps its time that way.
+const pollTimeout = 2 * time.Second
+
+// read returns the status of the chosen deployments, and an error for those that cannot be read. With --wait, it polls
+// until everything is started.
+func (o statusOptions) read(
+	ctx context.Context, h *reach.Host, args []string, progress func(string),
+) ([]api.Status, error) {
+	end := time.Now().Add(o.wait)
+	tick := time.NewTicker(100 * time.Millisecond)
+	defer tick.Stop()
+	for told := false; ; {
+		timeout := api.DefaultTimeout
+		if left := time.Until(end); o.wait > 0 {
+			timeout = pollTimeout
+			if left > pollTimeout && left < 2*pollTimeout { // the last request
+				timeout = left
+			}
+		}
+		var all []api.Status
+		round, disconnect := context.WithCancel(ctx)
+		folders, err := h.Chosen(round, args)
+		if o.wait > 0 && len(args) == 0 && appdir.IsApplication(appdir.Current()) { // other applications are no answer
+			folders = slices.DeleteFunc(folders, func(d reach.Deployed) bool { return !reach.IsOfCurrentFolder(d) })
+		}
+		if o.wait > 0 && len(folders) == 0 && err == nil {
+			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", api.ErrNoDeployment)
+		}
+		good := len(folders) > 0
+		for _, f := range folders {
+			st, unread := f.Status(api.WithTimeout(ctx, timeout))
+			if err = errors.Join(err, unread); unread == nil {
+				if (f.Remote != nil || f.Manager != nil) && o.format == "text" { // commands need the folder of the user
+					st.Source = f.Source
+				}
+				all = append(all, st)
+			}
+			good = good && unread == nil && display.Complete(st)
+		}
+		disconnect()
+		if good || !time.Now().Before(end) {
+			return all, err
+		}
+		if !told && errors.Is(err, api.ErrUnresponsive) {
+			progress(err.Error())
+			told = true
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,332 @@
+// Package projects has the commands that create a model, init and new, and says when a model is outdated.
+package projects
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/tui"
+)
+
+type initOptions struct {
+	scaffold.InitOptions
+	dryRun bool
+}
+
+const initLong = `Reads the Compose file of a project, or else its Dockerfile, and writes the model into roboconf/. Without
+either, it recognises Python, Node, Go, Java, Ruby, PHP or static pages, and writes a Dockerfile there too. No other file
+changes. The lines of a Procfile name the processes, and the drivers among the dependencies propose databases, caches and
+queues. What was assumed or cannot be honoured is listed with its line. Values of .env and of the shell are not copied:
+they are read when a plan is made.
+
+Run it again after these files changed. It shows the difference, keeps your edits of the model, and remembers its flags.`
+
+// InitCommand returns roboconf init.
+func InitCommand(s cli.Streams) *cobra.Command {
+	var o initOptions
+	cmd := &cobra.Command{
+		Use:   "init [--from FILE]... [--needs SERVICE,...] [--start COMMAND] [DIR]",
+		Short: "Create the model of a project from its files",
+		Long:  initLong,
+		Example: "  roboconf init\n  roboconf init --needs postgresql,redis --start 'gunicorn shop.wsgi'\n" +
+			"  roboconf init --from compose.yaml --from compose.dev.yaml\n  roboconf init --from Dockerfile --port 3000",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("port") && o.Port == 0 {
+				return errors.New("--port 0: use a port from 1 to 65535")
+			}
+			for _, flag := range []string{"start", "app", "balancer"} {
+				if cmd.Flags().Changed(flag) && strings.TrimSpace(cmd.Flag(flag).Value.String()) == "" {
+					return fmt.Errorf("--%s is empty; to forget an earlier one, use --reset", flag)
+				}
+			}
+			return o.run(cmd.Context(), s, projectFolder(args))
+		},
+	}
+	f := cmd.Flags()
+	f.StringArrayVar(&o.From, "from", nil,
+		"the Dockerfile, a manifest such as package.json, or Compose files, which are merged in order")
+	f.StringSliceVar(&o.Needs, "needs", nil,
+		"services in place of those proposed: postgresql, mariadb, mongodb, redis, memcached, rabbitmq, none")
+	f.StringVar(&o.Start, "start", "", "without a Dockerfile: the command that serves HTTP on $PORT")
+	f.StringVar(&o.App, "app", "", "without a Dockerfile: the one to run of several programs")
+	f.StringArrayVar(&o.Keep, "keep", nil, "without a Dockerfile: a file or folder in which the program keeps data")
+	f.StringVar(&o.Balancer, "balancer", "", "what keeps the port of the web process open during a change: haproxy, nginx, none")
+	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", "none")
+	f.BoolVar(&o.Reset, "reset", false, "forget the flags of earlier runs")
+	f.Uint16Var(&o.Port, "port", 0, "the port on which the program listens")
+	cli.CompleteWords(cmd, "needs", "postgresql", "mariadb", "mongodb", "redis", "memcached", "rabbitmq", "none")
+	f.BoolVar(&o.dryRun, "dry-run", false, "show what would be written, and change nothing")
+	return cmd
+}
+
+// projectFolder returns the root of the project that a user named, or of the one around the current folder.
+func projectFolder(args []string) string {
+	dir := "."
+	if len(args) > 0 {
+		dir = args[0]
+	} else if scaffold.Find(dir) == "" {
+		dir = appdir.Current()
+	}
+	if root := workspace.RootOf(dir); root != "" {
+		return root
+	}
+	if len(args) == 0 {
+		return projectAbove()
+	}
+	return dir
+}
+
+// projectAbove returns the nearest project at or above the current folder, within its work tree; "." if there is none.
+func projectAbove() string {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "."
+	}
+	top := gitfiles.WorkTree(dir)
+	for up := "."; ; up, dir = filepath.Join(up, ".."), filepath.Dir(dir) {
+		if scaffold.Find(dir) != "" {
+			return up
+		}
+		if dir == top || dir == filepath.Dir(dir) {
+			return "."
+		}
+	}
+}
+
+func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error {
+	if err := o.write(ctx, s, root); err != nil || o.dryRun {
+		return err
+	}
+	next := "roboconf up"
+	if filepath.Clean(root) != projectFolder(nil) {
+		next += " " + shellword.File(root)
+	}
+	_, err := fmt.Fprintf(s.Cleaned().Out, "next: %s\n", next)
+	return err
+}
+
+// write creates or updates the model of a project, and prints what it did.
+func (o initOptions) write(ctx context.Context, s cli.Streams, root string) error {
+	p, err := o.plan(ctx, s, root)
+	if err != nil {
+		return err
+	}
+	if !o.dryRun {
+		if err := p.Apply(ctx); err != nil {
+			return CreationError(s, p.Model, err)
+		}
+	}
+	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(append(p.Report(), p.Outcome(!o.dryRun)), "\n"))
+	return err
+}
+
+// plan returns what would be written. In a terminal, it asks for what the files do not say.
+func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *scaffold.Plan, err error) {
+	o.LookupEnv = os.LookupEnv
+	failed, err := cli.Interruptible(ctx, func() (err error) {
+		p, err = scaffold.PlanInit(ctx, root, o.InitOptions)
+		return err
+	})
+	if err != nil || !cli.CanAsk(s) {
+		return p, errors.Join(err, failed)
+	}
+	unknown, lacksStart := errors.AsType[*detect.NoStartError](failed)
+	switch {
+	case lacksStart:
+		fmt.Fprintf(s.Cleaned().Err, "%v.\nCommand that serves HTTP on $PORT: ", unknown)
+		answer, err := cli.ReadLine(ctx, s.In, nil)
+		if o.Start = strings.TrimSpace(answer); err != nil || o.Start == "" {
+			return nil, cmp.Or(err, failed)
+		}
+	case failed == nil && p.New && o.App == "" && len(p.App.Apps) > 1:
+		if o.App, err = askApp(ctx, s, p.App.Apps); err != nil {
+			return nil, err
+		}
+	default:
+		return p, failed
+	}
+	return o.plan(ctx, s, root)
+}
+
+// askApp asks for one of several programs, by its number or its name.
+func askApp(ctx context.Context, s cli.Streams, apps []string) (string, error) {
+	for n, app := range apps {
+		fmt.Fprintf(s.Cleaned().Err, "  %d  %s\n", n+1, app)
+	}
+	for {
+		fmt.Fprint(s.Err, "Which of these programs should run? [1] ")
+		answer, err := cli.ReadLine(ctx, s.In, nil)
+		answer = cmp.Or(strings.TrimSpace(answer), "1")
+		if n, _ := strconv.Atoi(answer); n >= 1 && n <= len(apps) {
+			answer = apps[n-1]
+		}
+		if err != nil || slices.Contains(apps, answer) {
+			return answer, err
+		}
+	}
+}
+
+// LacksModel returns the file from which a project can get a model; "" if it has a model, or no such file.
+func LacksModel(dir string) string {
+	if hasModel(dir) {
+		return ""
+	}
+	return scaffold.Find(dir)
+}
+
+func hasModel(dir string) bool {
+	described := func(dir string) bool {
+		return appdir.IsRegular(filepath.Join(dir, "descriptor", "application.properties"))
+	}
+	return described(workspace.ModelOf(dir)) || described(filepath.Join(dir, "src/main/model")) ||
+		appdir.HasGraphFile(dir)
+}
+
+// projectsBelow returns the names of the folders with a project, in a folder that has no model.
+func projectsBelow(dir string) (names []string) {
+	if hasModel(dir) {
+		return nil
+	}
+	entries, _ := os.ReadDir(dir) // the command reports a folder that cannot be read
+	for _, e := range entries {
+		if e.IsDir() && scaffold.Find(filepath.Join(dir, e.Name())) != "" {
+			names = append(names, shellword.File(e.Name()))
+		}
+	}
+	return names
+}
+
+// OfferInit returns the folder of the application. For a project without a model, it asks whether to create one; it
+// names the command if there is no terminal.
+func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
+	file := LacksModel(dir)
+	if file == "" {
+		if below := projectsBelow(dir); below != nil {
+			return "", fmt.Errorf("this folder has no model, but projects are below it; go to one of: %s", strings.Join(below, ", "))
+		}
+		if hasModel(dir) {
+			return dir, nil
+		}
+		if dir == "." {
+			dir = projectAbove()
+		}
+		if file = cmp.Or(LacksModel(dir), scaffold.FindSource(dir)); file == "" {
+			return dir, nil
+		}
+	}
+	missing := fmt.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
+	question := fmt.Sprintf("This project has no model yet. Create it in %s from %s", filepath.Join(dir, workspace.ModelFolder), file)
+	if done, err := askInit(ctx, s, dir, question); err != nil || !done {
+		return "", cmp.Or(err, missing)
+	}
+	return workspace.ModelOf(dir), nil
+}
+
+// askInit runs init for a project if there is a terminal, and its user agrees.
+func askInit(ctx context.Context, s cli.Streams, root, question string) (done bool, err error) {
+	if !cli.CanAsk(s) {
+		return false, nil
+	}
+	fmt.Fprintf(s.Err, "%s, as roboconf init does? [Y/n] ", question)
+	answer, err := cli.ReadLine(ctx, s.In, nil)
+	if err != nil || strings.TrimSpace(answer) != "" && !cli.IsYes(answer) {
+		return false, err
+	}
+	s.Out = s.Err // the output of up may be JSON
+	return true, initOptions{}.write(ctx, s, root)
+}
+
+// initLine returns the command that creates or updates the model of a project.
+func initLine(root string) string {
+	if filepath.Clean(root) == projectFolder(nil) {
+		return "roboconf init"
+	}
+	return "roboconf init " + shellword.File(root)
+}
+
+// TellIfOutdated says in one line that the files of a project no longer match its model. It returns that line; "" if
+// they match.
+func TellIfOutdated(ctx context.Context, s cli.Streams, model string) string {
+	if file := LacksModel(model); file != "" {
+		s.Say("this project has no model yet; create it from its %s with: %s", file, initLine(model))
+	}
+	return cmp.Or(tellIfInitOutdated(ctx, s, model), tellIfAppOutdated(ctx, s, model))
+}
+
+// tellIfInitOutdated is TellIfOutdated for what init wrote.
+func tellIfInitOutdated(ctx context.Context, s cli.Streams, model string) string {
+	line := scaffold.Outdated(ctx, model, os.LookupEnv)
+	if line != "" {
+		line += "; update the model with: " + initLine(workspace.RootOf(model))
+		s.Say("%s", line)
+	}
+	return line
+}
+
+// OfferUpdate is TellIfOutdated, and asks whether to update the model.
+func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated string, err error) {
+	added := tellIfAppOutdated(ctx, s, model)
+	if outdated = tellIfInitOutdated(ctx, s, model); outdated == "" {
+		return added, nil
+	}
+	if done, err := askInit(ctx, s, workspace.RootOf(model), "Update it now"); err != nil || done {
+		return added, err
+	}
+	return outdated, nil
+}
+
+// ForTerminal returns init for the workbench. offered is a project without a model that the user opened; "" for none.
+func ForTerminal(s cli.Streams, offered string) *tui.Projects {
+	plan := func(ctx context.Context, dir string, chosen tui.InitChoices) (tui.InitPlan, error) {
+		root, err := filepath.Abs(projectFolder([]string{dir}))
+		if err != nil {
+			return tui.InitPlan{}, err
+		}
+		p, err := scaffold.PlanInit(ctx, root, scaffold.InitOptions{App: chosen.App, Start: chosen.Start, LookupEnv: os.LookupEnv})
+		if err != nil {
+			_, unknown := errors.AsType[*detect.NoStartError](err)
+			return tui.InitPlan{LacksStart: unknown}, err
+		}
+		return tui.InitPlan{
+			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: p.Report(),
+			Apply: func() error { return CreationError(s, p.Model, p.Apply(ctx)) },
+		}, nil
+	}
+	lacks := func(dir string) bool { return LacksModel(dir) != "" }
+	return &tui.Projects{Offered: offered, Plan: plan, LacksModel: lacks}
+}
+
+// tellIfAppOutdated is TellIfOutdated for the images that add app wrote.
+func tellIfAppOutdated(ctx context.Context, s cli.Streams, model string) string {
+	line := edit.Outdated(ctx, model)
+	if line != "" {
+		s.Say("%s", line)
+	}
+	return line
+}
+
+// CreationError returns an error of creating dir in the language of the user, if it is a finding.
+func CreationError(s cli.Streams, dir string, err error) error {
+	if r := (scaffold.InvalidError{}); errors.As(err, &r) {
+		return fmt.Errorf("create %s: %s", dir, r.Message(s.Language()))
+	}
+	return err
+}

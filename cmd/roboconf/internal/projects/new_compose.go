@@ -1,0 +1,48 @@
+package projects
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/shellword"
+)
+
+// fromCompose creates an application from a Compose file, and prints what could not be converted.
+func (o newOptions) fromCompose(ctx context.Context, s cli.Streams, dir string) error {
+	from := compose.Source{Files: o.compose, Root: dir, Model: dir}
+	if filepath.Base(dir) == workspace.ModelFolder {
+		from.Root = filepath.Join(dir, "..")
+	}
+	app, err := ReadCompose(ctx, s, from, filepath.Base(dir))
+	if err != nil {
+		return err
+	}
+	if err := scaffold.FromCompose(dir, app); err != nil {
+		return CreationError(s, dir, err)
+	}
+	for _, line := range scaffold.Summary(app) {
+		s.Say("%s", line)
+	}
+	s.Say("created %s; open it with: roboconf %s", dir, shellword.File(dir))
+	return nil
+}
+
+// ReadCompose converts Compose files; "-" is the standard input. Ctrl-C cancels, because a file may be a pipe without a
+// writer; the pending read continues in the background.
+func ReadCompose(ctx context.Context, s cli.Streams, from compose.Source, name string) (*compose.Application, error) {
+	from.Stdin, from.LookupEnv = s.In, os.LookupEnv
+	var app *compose.Application
+	failed, err := cli.Interruptible(ctx, func() (err error) {
+		app, err = compose.ReadFrom(ctx, from, name)
+		return err
+	})
+	if err != nil {
+		return nil, err // the pending read still uses app
+	}
+	return app, failed
+}

@@ -1,0 +1,167 @@
+package reach
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+// InEnvironments gives commands the flag --at. They work on deployments in environments, wherever the manager of those runs.
+func InEnvironments(s cli.Streams, commands ...*cobra.Command) {
+	for _, cmd := range commands {
+		InEnvironments(s, cmd.Commands()...)
+		if cmd.RunE == nil {
+			continue
+		}
+		at, run := "", cmd.RunE
+		cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
+		appdir.CompleteEnvironments(cmd, "at")
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			if err := refuseEmpty(cmd, args); err != nil {
+				return err
+			}
+			named := SiteFlag(cmd)
+			what := appdir.Of(args)
+			if named != nil {
+				what = cmp.Or(named.Value.String(), appdir.Current())
+			}
+			if at != "" {
+				what = deployment.In(what, at)
+			}
+			if _, environment := deployment.SplitReference(what); environment == "" {
+				return run(cmd, args)
+			}
+			if named != nil {
+				return errors.Join(named.Value.Set(what), run(cmd, args))
+			}
+			return run(cmd, append([]string{what}, args[min(1, len(args)):]...))
+		}
+	}
+}
+
+// refuseEmpty returns an error if a command that can do harm got an empty word, such as an unset variable of the shell.
+// Its default would concern something else, or everything.
+func refuseEmpty(cmd *cobra.Command, args []string) error {
+	blank := func(word string) bool { return strings.TrimSpace(word) == "" }
+	empty := func(name string) bool {
+		return cmd.Flags().Changed(name) && blank(cmd.Flags().Lookup(name).Value.String())
+	}
+	switch {
+	case cmd.Flags().Lookup("confirm") == nil:
+	case empty("at"):
+		return errors.New("--at is empty: name an environment, or leave the flag out for this host")
+	case empty("site"):
+		return errors.New("--site is empty: name an application, or leave the flag out")
+	case slices.ContainsFunc(args, blank) && (cmd.Name() != "do" || args[0] != "describe"):
+		return errors.New("an argument is empty: give it a value, or leave it out")
+	}
+	return nil
+}
+
+// siteIsArgument is the annotation of commands whose flag --site stands for their first argument.
+const siteIsArgument = "site is argument"
+
+// SiteFlag returns the flag from which a command reads its application; nil if that is its first argument.
+func SiteFlag(cmd *cobra.Command) *pflag.Flag {
+	if cmd.Annotations[siteIsArgument] != "" {
+		return nil
+	}
+	return cmd.Flags().Lookup("site")
+}
+
+// AcceptSite adds --site to commands whose first argument is the application.
+func (h *Host) AcceptSite(commands ...*cobra.Command) {
+	for _, cmd := range commands {
+		h.PrependApplication(cmd, nil)
+	}
+}
+
+// PrependApplication makes the application the first argument of a command, if --site names it. In a command with other
+// arguments, named reports whether they begin with the application; otherwise the current folder is put there.
+func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) bool) {
+	cmd.Annotations = map[string]string{siteIsArgument: "true"}
+	application, run := cmd.Flags().String("site", "", "the application, in place of the first argument"), cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		given := len(args) > 0 && (named == nil || named(args))
+		switch {
+		case given && h.isEnvironment(cmd, args[0]):
+			return fmt.Errorf("%s is an environment of this application: write --at %s", args[0], shellword.Join(args[0]))
+		case *application != "" && given:
+			return fmt.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
+		case *application != "":
+			args = append([]string{*application}, args...)
+		case !given && named != nil:
+			args = append([]string{appdir.Current()}, args...)
+		}
+		if len(args) > 0 {
+			args[0] = appdir.ModelOf(args[0])
+		}
+		return run(cmd, args)
+	}
+}
+
+// isEnvironment reports whether the argument for the application is an environment of the current one instead.
+func (h *Host) isEnvironment(cmd *cobra.Command, arg string) bool {
+	return cmd.Flags().Lookup("at") != nil && slices.Contains(environment.List(appdir.Current()), arg) &&
+		!h.namesApplication(arg)
+}
+
+// AcceptApplication lets a command that has --site, and an instance as its first argument, begin with the application.
+func (h *Host) AcceptApplication(cmd *cobra.Command) {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 || SiteFlag(cmd).Changed || cmd.ValidateArgs(args[1:]) != nil ||
+			!h.namesApplication(args[0]) && !namesByLogin(cmd, args[0]) {
+			return run(cmd, args)
+		}
+		return errors.Join(cmd.Flags().Set("site", appdir.ModelOf(args[0])), run(cmd, args[1:]))
+	}
+}
+
+// namesApplication reports whether an argument is the folder of an application or the name of a deployed one.
+func (h *Host) namesApplication(arg string) bool {
+	name, _ := deployment.SplitReference(arg)
+	if appdir.IsApplication(name) || appdir.IsApplication(name+"/src/main/model") {
+		return true
+	}
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return false
+	}
+	all, _ := h.At(root).List() // the command reports damaged ones
+	return slices.ContainsFunc(all, func(f deployment.Record) bool { return f.Name == name || f.Domain == name })
+}
+
+// AddHostFlags adds --at and --site to a command about the host of a manager, see ConnectHost.
+func AddHostFlags(cmd *cobra.Command, atUsage string) {
+	cmd.Flags().String("at", "", atUsage)
+	cmd.Flags().String("site", "", "with --at, the folder of the application (default: this folder)")
+	appdir.CompleteEnvironments(cmd, "at")
+}
+
+// ConnectHost returns a client for the environment that the flags of a command name, otherwise for this host.
+func (h *Host) ConnectHost(cmd *cobra.Command, s cli.Streams) (*client.Client, error) {
+	at := cmd.Flags().Lookup("at").Value.String()
+	if at == "" {
+		return h.ConnectLocal(cmd.Context(), "")
+	}
+	dir := cmp.Or(SiteFlag(cmd).Value.String(), appdir.Current())
+	if _, err := environment.Open(dir, at); err != nil && !UsesLogin(deployment.In(dir, at)) {
+		return nil, err
+	}
+	d, err := h.ConnectFiles(cmd, s, dir, at)
+	return d.Client, err
+}

@@ -1,0 +1,73 @@
+package reach
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// ConfirmHelp is the paragraph of the help of commands that have --confirm.
+const ConfirmHelp = "In an environment it asks for the name of the environment first; " +
+	"--confirm NAME answers that. Without a\n" +
+	"terminal it does not ask, and needs --confirm if the environment has protected = true.\n"
+
+// AddConfirm adds --confirm to a command that can stop or destroy something in an environment.
+func AddConfirm(cmd *cobra.Command) {
+	cmd.Flags().String("confirm", "", "the name of the environment, in place of typing it when asked")
+}
+
+// SiteToChange returns the deployment that a command with --site changes. In the folder of another application, the
+// only deployment of this host is not taken for the one that is meant.
+func (h *Host) SiteToChange(cmd *cobra.Command, s cli.Streams) (Deployed, error) {
+	named := SiteFlag(cmd).Value.String()
+	d, err := h.Site(cmd.Context(), named)
+	if err != nil {
+		return d, err
+	}
+	if named == "" && appdir.IsApplication(appdir.Current()) && !IsOfCurrentFolder(d) {
+		return d, fmt.Errorf("this application is not deployed, but %s is; to change that one, add --site %s",
+			d.Name, shellword.File(deployment.In(d.Source, d.Environment)))
+	}
+	NameImplied(s, named, d)
+	AnswerQuestions(cmd, s, d.Client)
+	return d, nil
+}
+
+// NameImplied names the environment that a command changes, if the user did not. named is what the user wrote.
+func NameImplied(s cli.Streams, named string, d Deployed) {
+	if _, environment := deployment.SplitReference(named); environment == "" && d.Environment != "" {
+		s.Say("no environment was named: this acts on %s in %s", d.Name, d.Environment)
+	}
+}
+
+// AnswerQuestions lets a client confirm with the flag of a command, otherwise by asking in the terminal. The server
+// decides what needs that.
+func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
+	terminal := cli.TerminalOf(s.In)
+	c.Caller.Confirmed, _ = cmd.Flags().GetString("confirm") // the commands that call this have the flag
+	c.Caller.Interactive = terminal != nil
+	c.Confirm = func(ctx context.Context, question error) (string, error) {
+		environment := api.Arg(question, "environment")
+		if terminal == nil {
+			return "", fmt.Errorf("%w; if that is right, add --confirm %s", question, shellword.Join(environment))
+		}
+		for line := range strings.Lines(api.Arg(question, "steps")) {
+			if step, is := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "  "); is {
+				line = "  " + s.ErrStyles().Step(step)
+			}
+			s.Say("%s", strings.TrimSuffix(line, "\n"))
+		}
+		const text = "This will %s in %s. To do it, type %[2]s: "
+		fmt.Fprint(s.Err, s.Clean(fmt.Sprintf(text, api.Arg(question, "action"), environment)))
+		return cli.ReadLine(ctx, terminal, nil)
+	}
+}

@@ -1,0 +1,67 @@
+package reach
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// Consent refuses a build or a push that reads outside of its project, unless the user has allowed that.
+func Consent(dir string, allowAll bool) func([]trust.Use) error {
+	return func(uses []trust.Use) error {
+		store, err := TrustStore()
+		if err != nil || allowAll {
+			return err
+		}
+		folder := trust.Folder(dir)
+		missing, err := store.Missing(folder, uses)
+		if err != nil || len(missing) == 0 {
+			return err
+		}
+		return fmt.Errorf("%w; allow that with roboconf up --trust, or roboconf trust add",
+			&trust.Needed{Folder: folder, Uses: missing})
+	}
+}
+
+// lockOf returns the file with the last build for a reference, which a manager on another host gets with the files.
+func lockOf(reference string) string {
+	root, err := deployment.Root(os.Getenv)
+	if err != nil { // then nothing was built
+		return ""
+	}
+	dir, name := deployment.SplitReference(reference)
+	return deployment.LockPath(root, dir, name)
+}
+
+// StoreSecret reads a secret from the user, and stores it on the host of a gateway.
+func StoreSecret(ctx context.Context, s cli.Streams, c *client.Client, name string) error {
+	value, err := cli.ReadSecret(ctx, s, name)
+	if err != nil {
+		return err
+	}
+	body := api.Body{Content: strings.NewReader(value)}
+	return client.Post(ctx, c, api.PostSecret, api.SecretRequest{Body: body, Name: name})
+}
+
+// OwnSecret reads a secret of the user.
+func OwnSecret(name string) (string, error) {
+	store, err := secret.Own(os.Getenv)
+	if err != nil {
+		return "", err
+	}
+	return store.Value(name)
+}
+
+// TrustStore returns the store of the folders that the user trusts.
+func TrustStore() (trust.Store, error) {
+	root, err := deployment.Root(os.Getenv)
+	return deployment.TrustIn(root), err
+}

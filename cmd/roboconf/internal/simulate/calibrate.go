@@ -1,0 +1,111 @@
+package simulate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/history"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/simulator/calibrate"
+	"github.com/roboconf/workbench/simulator/profile"
+)
+
+// CalibrateCommand returns roboconf calibrate.
+func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	at := ""
+	cmd := &cobra.Command{
+		Use:   "calibrate [DIR|NAME]",
+		Short: "Set the durations of simulations from a real deployment",
+		Long: "Reads how long machines and recipes took in a deployment, and saves these durations in\n" +
+			".roboconf/profile in the folder of the application, where roboconf sim and the workbench read them.\n" +
+			"Your own lines and comments are kept: only lines with the comment \"measured\" are replaced.\n" +
+			"Prints what changed, and when the simulation now expects everything to be started.",
+		Example: "  roboconf up --until started samples/lamp\n  roboconf calibrate samples/lamp\n  roboconf sim samples/lamp",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			what := appdir.Of(args)
+			f, err := h.FindDeployed(cmd.Context(), deployment.In(what, at))
+			if err != nil {
+				return err
+			}
+			return learnFrom(cmd.Context(), s, f)
+		},
+	}
+	cmd.Flags().StringVar(&at, "at", "", "the environment of the application, see roboconf push")
+	appdir.CompleteEnvironments(cmd, "at")
+	return cmd
+}
+
+// learnFrom updates the profile of an application with the durations of its deployment.
+func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
+	st, err := f.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if st.Recipes != deployment.Run {
+		return fmt.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, then roboconf up --recipes run", f.Name)
+	}
+	events, err := history.Events(ctx, f.Client)
+	if err != nil {
+		return err
+	}
+	learned := calibrate.Learn(events)
+	if len(learned) == 0 {
+		return fmt.Errorf("calibrate from %s: nothing was started yet", f.Name)
+	}
+	app, settings, err := appfiles.Runnable(s, f.Source)
+	if err != nil {
+		return err
+	}
+	file := filepath.Join(f.Source, ".roboconf", "profile")
+	text, form, err := textfile.ReadFile(file)
+	switch {
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("read %s: %w", file, cli.Cause(err))
+	case !form.Readable():
+		return fmt.Errorf("read %s: %w", file, textfile.ErrEncoding)
+	}
+	next, told, err := calibrate.Rewrite(file, text, calibrate.Estimate(app.Graph, learned))
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return fmt.Errorf("create the folder of the profile: %w", err)
+	}
+	data, _ := form.Encode(next)
+	if err := workspace.ReplaceFile(file, string(data)); err != nil {
+		return err
+	}
+	for _, line := range told {
+		fmt.Fprintln(s.Out, line)
+	}
+	if len(told) == 0 {
+		fmt.Fprintln(s.Out, "nothing changed: the profile is up to date")
+	}
+	p, err := profile.Parse(file, next)
+	if err != nil {
+		return err
+	}
+	took, started := calibrate.Started(events)
+	before, _ := calibrate.Predict(app, settings.Profile)
+	if after, starts := calibrate.Predict(app, p); started && starts {
+		fmt.Fprintf(s.Out, "everything was started after %s; the simulation now predicts %s, before it predicted %s\n",
+			short(took), short(after), short(before))
+	}
+	return nil
+}
+
+func short(d time.Duration) time.Duration { return d.Round(100 * time.Millisecond) }

@@ -1,0 +1,44 @@
+package simulate
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/simulator"
+)
+
+// costOf says what the machines of a simulated run would cost in an environment.
+func costOf(h *reach.Host, r *simulator.Report, dir, name string) (string, error) {
+	e, err := environment.Read(dir, name)
+	if err != nil {
+		return "", err
+	}
+	rates, err := h.Platforms().ReadRates(dir, e.Target)
+	if err != nil {
+		return "", err
+	}
+	defer rates.Close()
+	cost, existed, unknown, currency := 0.0, time.Duration(0), 0, ""
+	for _, m := range r.Machines {
+		var bill price.Bill
+		rates.Add(&bill, m.Path, m.Component)
+		cost += bill.During(m.For)
+		existed += m.For
+		currency = cmp.Or(currency, bill.Currency)
+		if bill.Unknown > 0 || len(bill.Lines) == 0 {
+			unknown++
+		}
+	}
+	text := fmt.Sprintf("machines: %d, for %.1f hours in total", len(r.Machines), existed.Hours())
+	if currency != "" {
+		text += fmt.Sprintf(", %.2f %s", cost, currency)
+	}
+	if unknown > 0 {
+		text += fmt.Sprintf("; %d of them have no price or not for all of their parts", unknown)
+	}
+	return text, nil
+}

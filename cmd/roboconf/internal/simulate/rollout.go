@@ -1,0 +1,129 @@
+package simulate
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/heap"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/rehearsal"
+)
+
+// rolloutOptions are those of sim --from.
+type rolloutOptions struct {
+	from, to string
+	atOnce   bool
+	budget   time.Duration
+}
+
+// overtime is how long a simulation may go on after its budget, such as for the way back.
+const overtime = time.Second
+
+func (o *rolloutOptions) flags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&o.from, "from", "", "simulate the rollout from the application in this folder to DIR")
+	cmd.Flags().StringVar(&o.to, "to", "", "with --from: use the rollout file and the values of this environment")
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "with --from: "+up.AtOnceHelp)
+	cli.DurationFlag(cmd, &o.budget, "budget", 0, "with --from: end after about this real time (default: "+
+		"try all faults)")
+	appdir.CompleteEnvironments(cmd, "to")
+}
+
+// check refuses the flags that the kind of simulation would ignore.
+func (o rolloutOptions) check(cmd *cobra.Command) error {
+	names, format := []string{"from", "to", "at-once", "budget"}, "--%s needs the former files: add --from DIR"
+	if o.from != "" {
+		names = []string{"scenario", "until", "trace", "flapping", "save", "prices"}
+		format = "--%s and --from cannot be used together"
+	}
+	if at := slices.IndexFunc(names, cmd.Flags().Changed); at >= 0 {
+		return fmt.Errorf(format, names[at])
+	}
+	return nil
+}
+
+// read returns the application of a folder as it runs in the environment. Former files may lack that.
+func (o rolloutOptions) read(s cli.Streams, dir string) (*template.Template, error) {
+	if err := appdir.CheckFolder(dir); err != nil {
+		return nil, err
+	}
+	if _, err := appfiles.Template(s, dir, ""); err != nil {
+		return nil, err
+	}
+	project := workspace.ProjectOf(dir)
+	if !slices.Contains(environment.List(project), o.to) {
+		o.to = ""
+	}
+	return deployment.ReadTemplate(project, o.to)
+}
+
+// runRollout simulates the rollout to the application in a folder.
+func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) error {
+	old, err := o.read(s, o.from)
+	if err != nil {
+		return err
+	}
+	next, err := o.read(s, dir)
+	if err != nil {
+		return err
+	}
+	if project := workspace.ProjectOf(dir); o.to != "" && !slices.Contains(environment.List(project), o.to) {
+		return fmt.Errorf("%s has no environment %s; %s", dir, o.to, appdir.EnvironmentsOf(project))
+	}
+	_, settings, err := appfiles.Runnable(s, dir)
+	if err != nil {
+		return err
+	}
+	settings.Seed, settings.Recipes = o.seed, managerd.RecipesOf(old)
+	want := plan.Want{App: next.App, Recipes: managerd.RecipesOf(next), Start: true, Resume: true, AtOnce: o.atOnce}
+	heap.Expect(simulator.Memory(next.App))
+	begun := time.Now()
+	settings.Abandon = func() bool { return o.budget > 0 && time.Since(begun) > o.budget+overtime }
+	result, err := cli.Interruptible(ctx, func() up.SimulatedRollout {
+		scene := rehearsal.Between(old.App, settings, want)
+		scene.Enough = func() bool { return o.budget > 0 && time.Since(begun) > o.budget }
+		return simulateRollout(scene)
+	})
+	if err != nil {
+		return err
+	}
+	if o.format == "json" {
+		err = cli.WriteJSON(s.Out, result, "")
+	} else {
+		result.Print(s)
+	}
+	if err == nil && !result.OK {
+		return cli.ErrProblems
+	}
+	return err
+}
+
+func simulateRollout(scene rehearsal.Scene) up.SimulatedRollout {
+	if scene.Abandoned {
+		return up.SimulatedRollout{Lines: []string{}, Rehearsal: &api.Rehearsal{Abandoned: true}}
+	}
+	p := scene.Plan
+	result := up.SimulatedRollout{OK: p.Empty(), Lines: append([]string{}, append(p.Notes(), p.Lines()...)...)}
+	if p.Conflict != nil {
+		result.Conflict = rehearsal.Refusal(scene)
+	} else if len(p.Steps) > 0 {
+		r := rehearsal.Rehearse(scene)
+		result.Rehearsal = &r
+		result.OK = len(p.Refused)+len(r.Violations) == 0 && r.Unfinished == "" && r.Started == r.Of && !r.Abandoned
+	}
+	return result
+}

@@ -1,0 +1,180 @@
+// Package simulate has the commands that run the simulator.
+package simulate
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/heap"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/trace"
+)
+
+type simOptions struct {
+	seed     uint64
+	scenario string
+	until    time.Duration
+	trace    string
+	format   string
+	flapping bool
+	save     string
+	prices   string
+	rolloutOptions
+}
+
+// SimCommand returns roboconf sim.
+func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := simOptions{}
+	cmd := &cobra.Command{
+		Use:   "sim [--seed N] [--scenario FILE] [--until D] [--trace FILE] [--from OLD] [--format text|json] [DIR]",
+		Short: "Simulate a deployment",
+		Long: "Runs the application in virtual time: the manager and the agents are real, machines and recipes are simulated.\n" +
+			"Without a scenario, everything is deployed and started. Prints the events, then each instance that did not reach its requested state,\n" +
+			"with the reason. The same application, scenario and seed give the same trace, byte for byte.\n" +
+			"Exit code: 0 everything is in its requested state, 1 something is not or a property is violated,\n" +
+			"2 the simulation could not run.\n" +
+			"\n" +
+			"With --from OLD, it starts the application of that folder, then rolls DIR out, also with faults. It prints\n" +
+			"the plan and its time line. The exit code is 1 if there is no plan, a step breaks an invariant, or not\n" +
+			"everything is started at the end.",
+		Example: "  roboconf sim samples/lamp\n  roboconf sim --flapping samples/lamp\n" +
+			"  roboconf sim --seed 7 --scenario late.story --trace run.jsonl samples/lamp\n" +
+			"  roboconf sim --from ../released --to prod .",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := o.check(cmd); err != nil {
+				return err
+			}
+			if o.from != "" {
+				return o.runRollout(cmd.Context(), s, appdir.Of(args))
+			}
+			return o.run(cmd.Context(), s, h, appdir.Of(args))
+		},
+	}
+	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
+	cmd.Flags().StringVar(&o.scenario, "scenario", "", "scenario file to play, instead of deploying and starting everything")
+	cli.DurationFlag(cmd, &o.until, "until", 0, "stop at this virtual time, such as 90s or 2h")
+	cmd.Flags().StringVar(&o.trace, "trace", "", "also save the trace to this file, one JSON object per line")
+	cmd.Flags().BoolVar(&o.flapping, "flapping", false, "search for a load under which rules undo each other's work, and for what ends it")
+	cmd.Flags().StringVar(&o.save, "save", "", "with --flapping: save what is found as this scenario")
+	cmd.Flags().StringVar(&o.prices, "prices", "", "also tell what the machines of the run would cost in this environment, see roboconf push")
+	appdir.CompleteEnvironments(cmd, "prices")
+	o.flags(cmd)
+	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
+	return cmd
+}
+
+func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir string) error {
+	write := map[string]func(cli.Streams, *simulator.Report) error{"text": reportRun, "json": reportRunJSON}[o.format]
+	app, settings, err := appfiles.Runnable(s, dir)
+	if err != nil {
+		return err
+	}
+	settings.Seed, settings.Until = o.seed, o.until
+	if o.scenario != "" {
+		if settings.Scenario, err = appfiles.ParseStory(ctx, s, o.scenario); err != nil {
+			return err
+		}
+		appfiles.WarnOfEvents(s, app.Scripts, settings.Scenario)
+	}
+	if o.flapping {
+		return o.findFlapping(ctx, s, app, settings, dir)
+	}
+	heap.Expect(simulator.Memory(app))
+	report, err := cli.Interruptible(ctx, func() *simulator.Report { return simulator.Run(app, settings) })
+	if err != nil {
+		return err
+	}
+	for i, f := range report.Failed {
+		report.Failed[i] = o.scenario + ": " + f
+	}
+	if o.trace != "" {
+		if err := saveTrace(o.trace, report.Trace); err != nil {
+			return err
+		}
+	}
+	if err := write(s, report); err != nil {
+		return err
+	}
+	if o.prices != "" {
+		text, err := costOf(h, report, workspace.ProjectOf(dir), o.prices)
+		if err != nil {
+			return err
+		}
+		s.Say("%s", text)
+	}
+	if !report.OK() {
+		return cli.ErrProblems
+	}
+	return nil
+}
+
+// reportRun prints the trace, the instances that are not in their requested state, and the summary.
+func reportRun(s cli.Streams, r *simulator.Report) error {
+	if err := r.Trace.WriteText(s.Out); err != nil {
+		return err
+	}
+	b := &bytes.Buffer{}
+	for _, text := range r.Problems() {
+		fmt.Fprintln(b, text)
+	}
+	fmt.Fprintln(b, r.Summary())
+	_, err := b.WriteTo(s.Out)
+	return err
+}
+
+// The run as JSON.
+type (
+	jsonRun struct {
+		Seed    uint64        `json:"seed"`
+		Events  int           `json:"events"`
+		Virtual string        `json:"virtual"`
+		Trace   string        `json:"trace"` // its SHA-256
+		Settled bool          `json:"settled"`
+		Unmet   []jsonUnmet   `json:"unmet"`
+		Broken  []string      `json:"broken"`
+		Failed  []string      `json:"failed"`
+		Entries []trace.Entry `json:"entries"`
+	}
+	jsonUnmet struct {
+		Path  string `json:"path"`
+		Want  string `json:"want"`
+		State string `json:"state"`
+		Why   string `json:"why"`
+	}
+)
+
+func reportRunJSON(s cli.Streams, r *simulator.Report) error {
+	out := jsonRun{
+		Seed: r.Seed, Events: r.Events, Virtual: r.Virtual.String(), Trace: r.Hash, Settled: r.Settled,
+		Unmet: []jsonUnmet{}, Broken: []string{}, Failed: append([]string{}, r.Failed...), Entries: []trace.Entry{},
+	}
+	for _, u := range r.Unmet {
+		out.Unmet = append(out.Unmet, jsonUnmet{u.Path, u.Want.String(), u.State.String(), u.Why})
+	}
+	for _, b := range r.Broken {
+		out.Broken = append(out.Broken, b.String())
+	}
+	for e := range r.Trace.Since(0) {
+		out.Entries = append(out.Entries, e)
+	}
+	return cli.WriteJSON(s.Out, out, "")
+}
+
+func saveTrace(file string, t *trace.Trace) error {
+	var b strings.Builder
+	if err := t.WriteJSON(&b); err != nil {
+		return err
+	}
+	return workspace.ReplaceFile(file, b.String())
+}

@@ -1,0 +1,252 @@
+package simulate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/workbench"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/parallel"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/explore"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/tui"
+)
+
+// The scenarios of an application are the files with this extension in this folder.
+const (
+	scenarioDir = "scenarios"
+	scenarioExt = ".story"
+)
+
+// smallWorld is the memory of a simulation of which each core can afford five times as much.
+const smallWorld = 8 << 20
+
+type testOptions struct {
+	time, overtime      time.Duration
+	stories             int
+	seed                uint64
+	stateful            []string
+	save, junit, format string
+	open, plain         bool
+}
+
+// TestCommand returns roboconf test.
+func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := testOptions{}
+	cmd := &cobra.Command{
+		Use:   "test [--time D] [--stories N] [--junit FILE] [--format text|json] [DIR]",
+		Short: "Play the scenarios, then search for mistakes in rules and jobs",
+		Long: "Simulates the files scenarios/*.story, then searches stories of loads, faults, jobs and pushes on all cores.\n" +
+			"It looks for flapping, growth without a limit, a broken invariant of the rollout file, lost data, and instances\n" +
+			"that never recover. A story that fails is shortened and saved as a scenario. No machine is needed.\n" +
+			"Exit code: 0 nothing was found, 1 a scenario failed or something was found, 2 the test could not run.",
+		Example: "  roboconf test samples/lamp\n  roboconf test --time 2m --open\n" +
+			"  roboconf test --stories 500 --junit report.xml",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch given := cmd.Flags().Changed; {
+			case given("stories") && o.stories < 1:
+				return errors.New("--stories must be 1 or more")
+			case o.time <= 0:
+				return errors.New("--time must be more than 0")
+			case o.open && o.format == "json":
+				return errors.New("--open and --format json cannot be used together")
+			case given("stories") && !given("time"):
+				o.time = 0
+			case !given("time"):
+				o.overtime = 10 * time.Minute
+			}
+			return o.run(cmd.Context(), s, h, appdir.Of(args), !cmd.Flags().Changed("open"))
+		},
+	}
+	f := cmd.Flags()
+	cli.DurationFlag(cmd, &o.time, "time", 20*time.Second,
+		"how long to search; without this flag, an incomplete search goes on for up to 10m")
+	f.IntVar(&o.stories, "stories", 0, "search this many stories instead, with the same result on every host")
+	f.Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
+	f.StringSliceVar(&o.stateful, "stateful", nil, "the components that keep data (default: guessed from the files)")
+	f.StringVar(&o.save, "save", "", "folder for the stories that fail (default: scenarios in the application)")
+	f.StringVar(&o.junit, "junit", "", "also write a JUnit report to this file")
+	f.BoolVar(&o.open, "open", false, "open the first failure in the timeline (default: ask in a terminal)")
+	workbench.AddPlain(cmd, &o.plain)
+	cli.FormatFlag(cmd, &o.format, "text or json", "text", "json")
+	return cmd
+}
+
+func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir string, mayAsk bool) error {
+	app, settings, err := appfiles.RunnableWarning(s, dir, func(p diag.Problem) bool { return p.Level() != diag.Hint })
+	if err != nil {
+		return err
+	}
+	for _, name := range o.stateful {
+		if app.Graph.Component(name) == nil {
+			return fmt.Errorf("--stateful: %s has no component %q", dir, name)
+		}
+	}
+	if err := prepareReport(o.junit); err != nil {
+		return fmt.Errorf("--junit: %w", err)
+	}
+	folder, begun := filepath.Join(workspace.ProjectOf(dir), scenarioDir), time.Now()
+	settings.Seed, o.save = o.seed, cmp.Or(o.save, folder)
+	result := explore.Result{Application: app.Descriptor.Name, Files: map[explore.Kind]string{}}
+	var first *tui.Record
+	if result.Scenarios, first, err = playScenarios(ctx, s, app, settings, folder); err != nil {
+		return err
+	}
+	if result.Report, err = o.search(ctx, s, app, settings); err != nil {
+		return err
+	}
+	result.Seconds = float64(time.Since(begun).Milliseconds()) / 1000
+	for _, f := range result.Findings {
+		if result.Files[f.Kind], err = saveFinding(o.save, f); err != nil {
+			s.Say("the story of the finding %q is not saved: %v; choose a folder with --save", f.Kind, err)
+		}
+		first = cmp.Or(first, &tui.Record{Name: string(f.Kind), Trace: f.Trace})
+	}
+	if err := o.write(s, result, dir); err != nil || result.OK() {
+		return err
+	}
+	if o.open || mayAsk && o.format == "text" && o.junit == "" && offerTimeline(ctx, s) {
+		return cmp.Or(workbench.OpenRecord(ctx, s, h, dir, first, o.plain), cli.ErrProblems)
+	}
+	return cli.ErrProblems
+}
+
+// prepareReport creates the folder of a report, so that a wrong path does not cost a search.
+func prepareReport(file string) error {
+	if file == "" {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return err
+	}
+	if info, err := os.Stat(file); err == nil && info.IsDir() {
+		return fmt.Errorf("%s is a folder; name a file", file)
+	}
+	return nil
+}
+
+func (o testOptions) search(
+	ctx context.Context, s cli.Streams, app *model.Application, settings simulator.Options,
+) (explore.Report, error) {
+	switch {
+	case !cli.IsTerminal(s.Err):
+	case o.overtime > 0:
+		s.Say("searching for %s, or up to %s if the directed stories need it", o.time, o.overtime)
+	case o.time > 0:
+		s.Say("searching for up to %s", o.time)
+	}
+	if os.Getenv("GOGC") == "" && simulator.Memory(app) < smallWorld {
+		defer debug.SetGCPercent(debug.SetGCPercent(400)) // stories leave much garbage; this saves a third of the time
+	}
+	begun := time.Now()
+	report, err := cli.Interruptible(ctx, func() explore.Report {
+		return explore.Search(app, explore.Options{
+			Simulation: settings, Stories: o.stories, Stateful: o.stateful,
+			Enough:   func() bool { return ctx.Err() != nil || o.time > 0 && time.Since(begun) > o.time },
+			Overtime: func() bool { return ctx.Err() == nil && time.Since(begun) < o.overtime },
+		})
+	})
+	return report, cmp.Or(err, ctx.Err())
+}
+
+// playScenarios simulates the scenarios of a folder. It also returns the trace of the first one that fails.
+func playScenarios(
+	ctx context.Context, s cli.Streams, app *model.Application, settings simulator.Options, folder string,
+) (results []explore.Scenario, first *tui.Record, err error) {
+	entries, err := os.ReadDir(folder)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, nil, fmt.Errorf("read the scenarios: %w", err)
+	}
+	var names []string
+	stories := map[string]*scenario.Story{}
+	for _, e := range entries {
+		switch name, file := e.Name(), filepath.Join(folder, e.Name()); {
+		case strings.HasPrefix(name, "."), strings.HasSuffix(name, ".md"):
+		case e.IsDir() || filepath.Ext(name) != scenarioExt:
+			s.Say("%s is not played: a scenario is a file that ends with %s", file, scenarioExt)
+		default:
+			if stories[name], err = appfiles.ParseStory(ctx, s, file); err != nil {
+				return nil, nil, err
+			}
+			appfiles.WarnOfEvents(s, app.Scripts, stories[name])
+			names = append(names, name)
+		}
+	}
+	play := func(name string) *simulator.Report {
+		r, _ := cli.Interruptible(ctx, func() *simulator.Report { return simulator.New(app, settings).Tell(stories[name]) })
+		return r
+	}
+	for name, r := range parallel.Map(names, play) {
+		if r == nil {
+			return nil, nil, ctx.Err()
+		}
+		if results = append(results, explore.ScenarioOf(scenarioDir+"/"+name, r)); !r.OK() {
+			first = cmp.Or(first, &tui.Record{Name: name, Trace: r.Trace})
+		}
+	}
+	return results, first, nil
+}
+
+// saveFinding writes a story into a folder, unless it is there already. It replaces no file.
+func saveFinding(folder string, f *explore.Finding) (string, error) {
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return "", err
+	}
+	file := filepath.Join(folder, string(f.Kind)+scenarioExt)
+	for n := 2; ; n++ {
+		text, err := os.ReadFile(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			text, err = []byte(f.Story.String()), workspace.ReplaceFile(file, f.Story.String())
+		}
+		if err != nil {
+			return "", err
+		}
+		if saved, _ := scenario.Parse(file, string(text)); saved.String() == f.Story.String() { // users add comments
+			return file, nil
+		}
+		file = filepath.Join(folder, fmt.Sprintf("%s-%d%s", f.Kind, n, scenarioExt))
+	}
+}
+
+func (o testOptions) write(s cli.Streams, r explore.Result, dir string) (err error) {
+	if o.format == "json" {
+		err = cli.WriteJSON(s.Out, r.JSON(), "")
+	} else {
+		_, err = io.WriteString(s.Cleaned().Out, r.Text())
+	}
+	if k := slices.IndexFunc(r.Findings, func(f *explore.Finding) bool { return r.Files[f.Kind] != "" }); k >= 0 {
+		s.Say("play it again with roboconf sim --seed %d --scenario %s %s", o.seed,
+			shellword.File(r.Files[r.Findings[k].Kind]), shellword.File(dir))
+	}
+	if err != nil || o.junit == "" {
+		return err
+	}
+	return workspace.ReplaceFile(o.junit, r.JUnit())
+}
+
+// offerTimeline asks a user at a terminal whether to open the timeline. Some CI services have a terminal, but no user.
+func offerTimeline(ctx context.Context, s cli.Streams) bool {
+	return cli.TerminalOf(s.In) != nil && cli.TerminalWidth(s.Out) > 0 && os.Getenv("CI") == "" &&
+		cli.Confirm(ctx, s, "Open the first failure in the timeline?") == nil
+}

@@ -1,0 +1,139 @@
+package simulate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/simulator/whatif"
+)
+
+// WhatIfCommand returns roboconf what-if.
+func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	seed, format := uint64(1), ""
+	cmd := &cobra.Command{
+		Use:   "what-if [--seed N] [--format text|json] [DIR|NAME] CHANGE...",
+		Short: "Simulate a change and show its effects",
+		Long: "Tries an operation or a fault in a simulation, and shows what happens to each instance. The simulation starts from the current state\n" +
+			"of the deployment or, if there is none, with everything started. The deployment itself is not changed.\n" +
+			"CHANGE is a line of a scenario, as for roboconf sim.\n" +
+			"Exit code: 0 the change was tried, 1 it would be rejected, 2 it could not be tried.",
+		Example: "  roboconf what-if samples/lamp stop /back/mysql\n  roboconf what-if samples/lamp load /front/haproxy sessions 500 shared by Tomcat\n  roboconf what-if Lamp crash /app1",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 1 {
+				return fmt.Errorf("name a change, such as stop /back/mysql; usage: roboconf %s", cmd.Use)
+			}
+			change, err := scenario.Parse("", strings.Join(args[1:], " "))
+			if invalid, ok := errors.AsType[*scenario.Error](err); ok {
+				return fmt.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Message)
+			}
+			outcome, started, err := try(cmd.Context(), s, h, args[0], seed, change)
+			if err != nil {
+				return err
+			}
+			if format == "json" {
+				err = cli.WriteJSON(s.Out, whatif.JSON(outcome), "")
+			} else {
+				err = whatif.Write(s.Cleaned().Out, outcome, started)
+			}
+			if err == nil && outcome.Refused != "" {
+				return cli.ErrProblems
+			}
+			return err
+		},
+	}
+	cmd.Flags().Uint64Var(&seed, "seed", 1, "seed of the random numbers")
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	return cmd
+}
+
+// BeginsWithApplication reports whether the arguments of what-if name an application before the change.
+func BeginsWithApplication(args []string) bool {
+	isChange := func(words []string) bool {
+		story, err := scenario.Parse("", strings.Join(words, " "))
+		return err == nil && len(story.Acts) > 0
+	}
+	isVerb := slices.Contains(slices.Concat(operation.Table().Verbs(), fault.Table().Verbs(), []string{"load"}), args[0])
+	return isChange(args[1:]) || !isChange(args) && (!isVerb || appdir.IsApplication(args[0]))
+}
+
+// try simulates a change, starting from the deployment. started is the number of started instances
+// before the change.
+func try(
+	ctx context.Context, s cli.Streams, h *reach.Host, what string, seed uint64, change *scenario.Story,
+) (o whatif.Outcome, started int, err error) {
+	now, dir, err := currentView(ctx, h, what)
+	if err != nil {
+		return o, 0, err
+	}
+	app, settings, err := appfiles.Runnable(s, dir)
+	if err != nil {
+		return o, 0, err
+	}
+	appfiles.WarnOfEvents(s, app.Scripts, change)
+	steps := make([]scenario.Step, 0, len(change.Acts))
+	for _, a := range change.Acts {
+		steps = append(steps, a.Step)
+	}
+	settings.Seed = seed
+	if now != nil { // the deployment has its own
+		settings.Limits = now.App.Automation.Limits
+		if slices.ContainsFunc(now.App.Statuses, func(st manager.Status) bool { return st.Unknown }) {
+			s.Say("the present state is not known; the simulation begins with the last known one")
+		}
+	}
+	world := func() *simulator.World {
+		w := simulator.New(app, settings)
+		if now == nil {
+			w.Do(manager.DeployAndStart{})
+			w.Settle(limit)
+			w.Do(manager.SetRule{Do: manager.Accept})
+			return w
+		}
+		var faults []string
+		for _, f := range now.Faults {
+			faults = append(faults, f.Fault)
+		}
+		whatif.Complete(w, now.App.Instances)
+		whatif.Bring(w, now.App.Statuses, faults)
+		whatif.Steer(w, now.App.Automation)
+		return w
+	}
+	o, err = cli.Interruptible(ctx, func() whatif.Outcome {
+		with := world()
+		for _, st := range with.Statuses() {
+			if st.State == lifecycle.DeployedStarted {
+				started++
+			}
+		}
+		return whatif.Try(world(), with, steps)
+	})
+	return o, started, err
+}
+
+// currentView returns the current state of a deployment, found by folder or name; nil if there is none. dir is the
+// folder of its application.
+func currentView(ctx context.Context, h *reach.Host, what string) (now *api.View, dir string, err error) {
+	f, there, err := h.MaybeDeployed(ctx, what)
+	if !there {
+		return nil, what, err
+	}
+	v, err := f.View(ctx)
+	return &v, f.Source, err
+}

@@ -1,0 +1,274 @@
+package simulate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/simulator"
+	"github.com/roboconf/workbench/simulator/trace"
+	"github.com/roboconf/workbench/simulator/whatif"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+type whyOptions struct {
+	seed    uint64
+	format  string
+	pretend bool
+}
+
+// WhyCommand returns roboconf why.
+func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := whyOptions{}
+	cmd := &cobra.Command{
+		Use:   "why [--seed N] [--format text|json] [DIR|NAME] PATH",
+		Short: "Explain why an instance is not started, and how to fix it",
+		Long: "If the application is deployed, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
+			"it needs and which instances export it, then simulates the deployment and shows when the instance starts. If it does not start, shows\n" +
+			"the reason and the smallest change that fixes it.\n" +
+			"Exit code: 0 it is started, or starts in the simulation, 1 it does not or that is not known, 2 the command could not run.",
+		Example: "  roboconf why samples/lamp /app1/tomcat/guestbook",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return o.run(cmd.Context(), s, h, args[0], args[1])
+		},
+	}
+	cmd.Flags().Uint64Var(&o.seed, "seed", 1, "seed of the random numbers")
+	cmd.Flags().BoolVar(&o.pretend, "simulate", false, "answer from a simulation, even if the application is deployed")
+	cmd.Flags().StringVar(&o.format, "format", "text", "text or json")
+	cli.CompleteWords(cmd, "format", "text", "json")
+	return cmd
+}
+
+func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir, path string) error {
+	write, known := map[string]func(cli.Streams, whyView) error{"text": writeWhy, "json": writeWhyJSON}[o.format]
+	if !known {
+		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+	}
+	if !o.pretend {
+		if v, there, err := whyThere(ctx, h, dir, path); there || err != nil {
+			return o.answer(s, v, write, err)
+		}
+	}
+	app, settings, err := appfiles.Runnable(s, dir)
+	if err != nil {
+		return err
+	}
+	if model.Find(app.Instances, path) == nil {
+		return fmt.Errorf("find %s in %s: no such instance; there are %s", path, dir, strings.Join(paths(app), ", "))
+	}
+	settings.Seed = o.seed
+	v, err := why(ctx, app, settings, path)
+	return o.answer(s, v, write, err)
+}
+
+func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, whyView) error, err error) error {
+	if err != nil {
+		return err
+	}
+	if o.format == "text" {
+		s = s.Cleaned()
+	}
+	if err := write(s, v); err != nil {
+		return err
+	}
+	if !v.Started {
+		return cli.ErrProblems
+	}
+	return nil
+}
+
+// whyThere asks the deployment, found by folder or name. there is false if there is no deployment, or it does not
+// have the instance.
+func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView, there bool, err error) {
+	f, there, err := h.MaybeDeployed(ctx, what)
+	if !there {
+		return v, false, err
+	}
+	e, err := client.Get(ctx, f.Client, api.GetWhy, api.PathQuery{Path: path})
+	if errors.Is(err, api.ErrNoInstance) && f.Environment == "" {
+		return v, false, nil
+	}
+	if err != nil {
+		return v, false, err
+	}
+	state, since := e.Now()
+	return whyView{
+		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state,
+		Since: &since, Started: e.Started(), Reasons: e.Reasons, Advice: e.Advice,
+		Condition: e.Condition, Upgrade: e.Upgrade, Release: e.Release,
+	}, true, nil
+}
+
+// paths returns the paths of all instances, shortened if there are many.
+func paths(app *model.Application) []string {
+	const most = 12
+	var all []string
+	for path := range model.Walk(app.Instances) {
+		if len(all) == most {
+			return append(all, "...")
+		}
+		all = append(all, path)
+	}
+	return all
+}
+
+// limit is the maximum virtual time of a simulated deployment.
+const limit = 24 * time.Hour
+
+// whyView is the answer, from the model and from a run.
+type whyView struct {
+	Path      string     `json:"path"`
+	Component string     `json:"component"`
+	Parent    string     `json:"parent,omitempty"`
+	Needs     []needView `json:"needs"`
+	Started   bool       `json:"started"`
+	After     string     `json:"after,omitempty"` // virtual time of its start
+	Reasons   []string   `json:"reasons"`
+	Advice    []string   `json:"advice"`
+	Cure      []string   `json:"cure,omitempty"`      // the smallest list of changes after which it starts
+	CureAfter string     `json:"cureAfter,omitempty"` // virtual time until it starts after these changes
+	// Deployed is the name of the deployment that answered; "" for a simulation. State and Since describe the
+	// instance there.
+	Deployed string     `json:"deployed,omitempty"`
+	State    string     `json:"state,omitempty"`
+	Since    *time.Time `json:"since,omitempty"`
+	// Condition, Upgrade and Release are those of api.Instance.
+	Condition string          `json:"condition,omitempty"`
+	Upgrade   string          `json:"upgrade,omitempty"`
+	Release   api.ReleaseName `json:"release,omitzero"`
+}
+
+// needView is an imported prefix with the instances that export it.
+type needView struct {
+	Prefix   string   `json:"prefix"`
+	Optional bool     `json:"optional"`
+	From     []string `json:"from"`
+}
+
+func why(ctx context.Context, app *model.Application, o simulator.Options, path string) (whyView, error) {
+	i := model.Find(app.Instances, path)
+	v := whyView{
+		Path: path, Component: i.Component, Parent: model.Parent(path),
+		Needs: needs(app, i.Component, path), Reasons: []string{}, Advice: []string{},
+	}
+	deployed := func() *simulator.World {
+		w := simulator.New(app, o)
+		w.Do(manager.DeployAndStart{})
+		w.Settle(limit)
+		return w
+	}
+	world, err := cli.Interruptible(ctx, deployed)
+	if err != nil {
+		return v, err
+	}
+	answer := explain.Why(app.Graph, world.Statuses(), path)
+	v.Started = answer.State == lifecycle.DeployedStarted
+	if v.Started {
+		v.After = startOf(world.Trace(), path)
+		return v, nil
+	}
+	v.Reasons = explain.Answer{Reasons: answer.Reasons}.Lines()
+	for _, a := range answer.Advice {
+		v.Advice = append(v.Advice, a.String())
+	}
+	cure, err := cli.Interruptible(ctx, func() whatif.Cure {
+		c, _ := whatif.Shortest(func() whatif.World { return deployed() }, app.Graph, path, func() bool { return ctx.Err() != nil })
+		return c
+	})
+	for _, c := range cure.Changes {
+		v.Cure, v.CureAfter = append(v.Cure, c.String()), strings.TrimSpace(trace.Seconds(cure.After))
+	}
+	return v, err
+}
+
+func needs(app *model.Application, component, path string) []needView {
+	list := []needView{}
+	links := bind.Links(app)
+	for _, n := range bind.Needs(app.Graph, app.Graph.Component(component)) {
+		need := needView{Prefix: n.Prefix, Optional: n.Optional, From: []string{}}
+		for _, l := range links {
+			if l.From == path && l.Prefix == n.Prefix {
+				need.From = append(need.From, l.To)
+			}
+		}
+		list = append(list, need)
+	}
+	return list
+}
+
+// startOf returns the virtual time of the instance's last start.
+func startOf(t *trace.Trace, path string) string {
+	at := ""
+	for e := range t.Since(0) {
+		if e.Kind == trace.State && e.Path == path && e.To == lifecycle.DeployedStarted.String() {
+			at = trace.Seconds(e.At)
+		}
+	}
+	return at
+}
+
+func writeWhy(s cli.Streams, v whyView) error {
+	var parts []string
+	if v.Parent != "" {
+		parts = append(parts, "runs on "+v.Parent)
+	}
+	for _, n := range v.Needs {
+		optional := ""
+		if n.Optional {
+			optional = " (optional)"
+		}
+		parts = append(parts, "needs "+n.Prefix+optional+" from "+cmp.Or(strings.Join(n.From, ", "), "no instance"))
+	}
+	var b strings.Builder
+	b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, v.Path)+" ("+v.Component+")", parts))
+	switch {
+	case v.State == api.NotKnown:
+		fmt.Fprintf(&b, "In the deployment %s its state is not known.\n", v.Deployed)
+	case v.Deployed != "":
+		is := "is " + v.State
+		if v.State == lifecycle.Problem.Word() {
+			is = "has a problem"
+		}
+		fmt.Fprintf(&b, "In the deployment %s it %s since %s.\n", v.Deployed, is, v.Since.Local().Format(time.DateTime))
+		if v.Upgrade != "" && v.Release.Number != 0 {
+			fmt.Fprintf(&b, "It is outdated: it runs %s.\n", v.Release)
+		}
+	case v.Started:
+		fmt.Fprintf(&b, "In a simulation it is started after %s.\n", strings.TrimSpace(v.After))
+	default:
+		fmt.Fprintf(&b, "In a simulation it does not start:\n")
+	}
+	for _, line := range v.Reasons {
+		fmt.Fprintf(&b, "  %s\n", line)
+	}
+	for _, line := range v.Advice {
+		fmt.Fprintf(&b, "  → %s\n", s.Styles().Paint(theme.Link, line))
+	}
+	if len(v.Cure) > 0 {
+		fmt.Fprintf(&b, "The smallest fix, tried in a simulation where it then starts after %s:\n", v.CureAfter)
+	}
+	for _, line := range v.Cure {
+		fmt.Fprintf(&b, "  %s\n", line)
+	}
+	_, err := io.WriteString(s.Out, b.String())
+	return err
+}
+
+func writeWhyJSON(s cli.Streams, v whyView) error { return cli.WriteJSON(s.Out, v, "") }

@@ -1,0 +1,278 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+)
+
+const newPlan = "the files or the deployment changed after the plan was shown; this is the new plan:"
+
+// bring prints the plan, asks for what it needs, then lets the manager begin it. If the plan is another one by then, it
+// begins again.
+func (u *runner) bring(ctx context.Context) error {
+	for {
+		var p api.Plan
+		var err error
+		if a := u.agreed; a != nil && a.Empty && len(a.Unknown) > 0 && u.apply == "" {
+			u.agreed = nil // the new manager knows more, such as that machines have ended by their timer
+		}
+		if u.agreed != nil {
+			p, u.agreed = *u.agreed, nil
+		} else if p, err = u.propose(ctx); u.applying && u.environment != "" && errors.Is(err, api.ErrOtherPlan) {
+			return fmt.Errorf("the manager ended while it applied the plan %s, so only some steps may be done: "+
+				"apply the plan above with --apply %s, or return with %s", u.apply, p.Digest, u.out.of.Command("back"))
+		} else if err != nil {
+			return err
+		}
+		if err = u.send(ctx, p); !errors.Is(err, api.ErrOtherPlan) || u.apply != "" {
+			return u.adviseConsent(ctx, err)
+		}
+		u.out.say(newPlan)
+	}
+}
+
+// propose prints the plan, and asks whether it should be applied if the command wants that.
+func (u *runner) propose(ctx context.Context) (api.Plan, error) {
+	if err := u.built(); err != nil {
+		return api.Plan{}, err
+	}
+	p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery())
+	if err != nil {
+		return p, err
+	}
+	u.existed, u.unapplied, u.confirmed = !p.New, p.Refused, ""
+	err = cmp.Or(p.Is(u.apply), p.Blocked())
+	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
+	if err != nil || (p.Doable == 0 || follows) && !p.Retargeted {
+		shown := p
+		if errors.Is(err, api.ErrBlocked) { // the error has the reasons
+			refusal := func(line string) bool { return strings.HasPrefix(line, api.Refusal) }
+			shown.Lines = slices.DeleteFunc(slices.Clone(p.Lines), refusal)
+		}
+		u.out.plan(shown, nil)
+		if p.Conflict != nil && errors.Is(err, api.ErrBlocked) && !u.out.json { // the reasons were just printed
+			err = api.ErrBlocked.Errorf("the plan is refused: %s", cli.ErrRefused)
+		}
+		return p, err
+	}
+	u.out.plan(p, u.rehearse(ctx, u.c, p))
+	if p.New && u.recipes == deployment.Simulated {
+		u.out.say("recipes are only simulated; to run them, use --recipes run")
+	}
+	if p.New && len(p.Unused) > 0 {
+		u.out.say("machines are processes of this host: recipes use its programs, not those of " + strings.Join(p.Unused, ", "))
+	}
+	return p, u.agree(ctx, p)
+}
+
+// agree asks the question of the command. If the plan wants the name of its environment, the answer goes to the server.
+func (u *runner) agree(ctx context.Context, p api.Plan) error {
+	in, is := u.out.s.In.(*os.File)
+	if u.confirm == "" || !is {
+		return nil
+	}
+	question, harm := u.question(p), "This stops something that runs"
+	if p.LosesData {
+		harm += ", and can lose data"
+	}
+	switch name := fmt.Sprintf("%s. To do it, type %s: ", harm, p.Confirm); {
+	case p.Confirm == "":
+		question += " [y/N] "
+	case u.back:
+		question += " " + name
+	default:
+		question = name
+	}
+	u.out.lock() // events would scroll the question away
+	defer u.out.mu.Unlock()
+	fmt.Fprint(u.out.s.Err, question)
+	answer, err := cli.ReadLine(ctx, in, u.ended)
+	if answer = strings.TrimSpace(answer); p.Confirm != "" && answer == p.Confirm {
+		u.confirmed = answer
+	} else if err == nil && (p.Confirm != "" || !cli.IsYes(answer)) {
+		err = cli.ErrRefused
+	}
+	return err
+}
+
+// answered returns a context with the confirmation of the plan that was proposed last.
+func (u *runner) answered(ctx context.Context) context.Context {
+	return api.WithConfirmation(ctx, u.confirmed)
+}
+
+// approval returns what the flags allow for a plan that was shown. The manager decides whether that is enough.
+func (o options) approval(p api.Plan) api.Approval {
+	return api.Approval{Digest: o.apply, Shown: p.Digest, Upgrade: o.upgrade}
+}
+
+// adviseConsent says how a command without a question confirms a plan.
+func (u *runner) adviseConsent(ctx context.Context, err error) error {
+	digest, losses := api.Arg(err, "digest"), strings.ReplaceAll(api.Arg(err, "losses"), "\n", "\n  ")
+	switch {
+	case errors.Is(err, api.ErrLosesData):
+		return fmt.Errorf("the plan can lose data, so nothing was changed:\n  %s\n"+
+			"if that is right, use --apply %s instead of --upgrade\n"+
+			"an environment can list components whose data never matter: disposable = COMPONENT", losses, digest)
+	case errors.Is(err, api.ErrConfirm) && losses != "":
+		return fmt.Errorf("the plan stops something that runs, and can lose data:\n  %s\n"+
+			"if that is right, use --apply %s instead of --yes", losses, digest)
+	case errors.Is(err, api.ErrConfirm):
+		return fmt.Errorf("the plan stops something that runs: "+
+			"if that is right, use --upgrade or --apply %s instead of --yes", digest)
+	case errors.Is(err, api.ErrBadRequest) && u.upgrade:
+		if st, failed := u.c.Status(ctx); failed == nil && st.API < api.UpgradeVersion {
+			return errors.New("the manager is too old for --upgrade, so nothing was changed: " +
+				"push once without a token to replace it, or read the plan and use --apply")
+		}
+	}
+	return err
+}
+
+// send asks for the permissions and the secrets that a plan needs, then lets the manager begin it.
+func (u *runner) send(ctx context.Context, p api.Plan) (err error) {
+	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: u.approval(p)}
+	q.OrBack, q.Detach = u.orBack && !u.back, true
+	acts := p.Doable > 0 || p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0) // those are no steps
+	if !acts && !p.Settings && !q.OrBack {
+		return nil
+	}
+	if acts {
+		if q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended); err != nil {
+			return err
+		}
+		if err := u.askSecrets(ctx, p.Missing); err != nil {
+			return err
+		}
+	}
+	if p.Doable > 0 && !u.back { // the images of a release are in the registry
+		if err := u.buildStep(u.dir, u.out.say).Push(ctx); err != nil {
+			return err
+		}
+	}
+	err = client.Stream(u.answered(ctx), u.c, api.PostApply, q, func(part api.ApplyPart) error {
+		u.applying = u.applying || part.Plan != nil && part.Plan.Digest == p.Digest
+		u.begun = cmp.Or(part.Release, u.begun)
+		return nil
+	})
+	if u.begun != 0 { // the manager has stored it, whatever happened to the response
+		return nil
+	}
+	u.sayDetached(ctx, err)
+	return err
+}
+
+func (u *runner) sayStuck(st api.Status) {
+	u.out.say(fmt.Sprintf("%s: %s, no more progress; see %s, or run %s again to retry", u.name,
+		display.StartedCount(st),
+		u.out.of.Command("status"), u.out.of.Apply()))
+}
+
+// offerBack asks after a push with which not everything is started whether to return to the last good version.
+func (u *runner) offerBack(ctx context.Context) error {
+	if u.environment == "" || u.back || u.orBack || u.confirm == "" {
+		return nil
+	}
+	u.back, u.restart, u.apply = true, true, ""
+	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err != nil || p.Empty { // there is none
+		return nil
+	}
+	u.begun = 0
+	err := u.bring(ctx)
+	if err == nil {
+		err = u.follow(ctx, u.begun, true)
+	}
+	if errors.Is(err, cli.ErrRefused) {
+		u.out.say("to return to the last good version later, run " + u.out.of.Command("back"))
+		return nil
+	} else if err != nil {
+		return err
+	}
+	return u.reportStarted(ctx)
+}
+
+// reload lets the manager begin to apply changed files, and returns the number of their release. It returns 0 for
+// files that are invalid or equal to those that were applied last.
+func (u *runner) reload(ctx context.Context) (release int) {
+	var p api.Plan
+	failure, err := "nothing was changed: ", u.buildStep(u.dir, u.out.say).RunSaved(ctx)
+	if err == nil {
+		p, err = client.Get(ctx, u.c, api.GetPlan, u.planQuery())
+		failure = "invalid files, nothing was changed: "
+	}
+	mended := u.invalid != "" && err == nil
+	switch {
+	case err == nil && (p.Empty || p.Same) && mended:
+		u.out.say("the files are valid again, and equal to those that run")
+	case err == nil && !p.Empty && !p.Same:
+		u.out.plan(p, u.rehearse(ctx, u.c, p))
+		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
+		failure = "nothing was changed: "
+		if err = p.Blocked(); err == nil {
+			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
+		}
+		if err == nil {
+			err = u.buildStep(u.dir, u.out.say).Push(ctx)
+		}
+		if err == nil {
+			failure, q.Shown = "not all changes could be applied: ", p.Digest
+			err = client.Stream(ctx, u.c, api.PostApply, q, func(part api.ApplyPart) error {
+				release = cmp.Or(part.Release, release)
+				return nil
+			})
+		}
+	}
+	said := u.invalid
+	if u.invalid = ""; errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
+		return u.reload(ctx)
+	} else if err != nil && ctx.Err() == nil {
+		if u.invalid = failure + err.Error(); u.invalid != said { // one save may cause two looks
+			u.out.say(u.invalid)
+		}
+	}
+	return release
+}
+
+// question returns the question about a plan. For a return, it names the version.
+func (o options) question(p api.Plan) string {
+	if p.Version == nil {
+		return o.confirm
+	}
+	return fmt.Sprintf("Return to release %d, the version of %s?", p.Version.Release, p.Version.Time())
+}
+
+// askPermission returns the uses of the host of the manager that the user allows the application in a folder, by
+// --trust or by an answer; nil if a plan needs no permission. down is closed when the deployment ends meanwhile.
+func (o options) askPermission(
+	ctx context.Context, s cli.Streams, folder string, p api.Plan, down <-chan struct{},
+) ([]trust.Use, error) {
+	needed := &trust.Needed{Folder: folder, Uses: p.Untrusted}
+	switch in := cli.TerminalOf(s.In); {
+	case len(p.Untrusted) == 0:
+		return nil, nil
+	case o.trust:
+	case in == nil:
+		return nil, fmt.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust or roboconf trust add", needed)
+	default:
+		fmt.Fprint(s.Err, locale.In(s.Language(), "Allow %s to use this host as shown in the lines marked !? [y/N]",
+			folder)+" ")
+		if answer, err := cli.ReadLine(ctx, in, down); err != nil || !cli.IsYes(answer) {
+			return nil, cmp.Or(err, error(needed))
+		}
+	}
+	return p.HostUses, nil
+}

@@ -1,0 +1,44 @@
+package up
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+)
+
+// errTerminalGone is the cause of a context that ended because nobody reads the output any more.
+var errTerminalGone = errors.New("the terminal is gone")
+
+// attached returns a context that also ends when the output has no more reader, as in "roboconf up | head", or when
+// the terminal is closed. Its cause is errTerminalGone then. Otherwise the system would kill the process.
+func attached(ctx context.Context, s cli.Streams) (context.Context, cli.Streams, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	gone := func() { cancel(errTerminalGone) }
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // writing returns an error instead
+	if !signal.Ignored(syscall.SIGHUP) {                    // nohup ignores it on purpose
+		hangup, stop := signal.NotifyContext(context.WithoutCancel(ctx), syscall.SIGHUP)
+		context.AfterFunc(hangup, gone)
+		context.AfterFunc(ctx, stop)
+	}
+	s.Out, s.Err = closeDetector{s.Out, gone}, closeDetector{s.Err, gone}
+	return ctx, s, func() { cancel(nil) }
+}
+
+// closeDetector calls gone when its reader is closed.
+type closeDetector struct {
+	io.Writer
+	gone func()
+}
+
+func (w closeDetector) Write(text []byte) (int, error) {
+	n, err := w.Writer.Write(text)
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.EIO) || errors.Is(err, io.ErrClosedPipe) {
+		w.gone()
+	}
+	return n, err
+}

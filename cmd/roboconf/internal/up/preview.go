@@ -1,0 +1,138 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/server"
+)
+
+// showPlan prints what up would do and the digest for --apply. It changes nothing.
+func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error {
+	if err := o.check(); err != nil {
+		return err
+	}
+	out := newWriter(s, o.selector(dir), o.format)
+	out.faults = o.faults
+	far := remote.Options{Progress: out.say, Allow: reach.Consent(dir, o.trust)}
+	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
+		func(g *server.Gateway) { g.Options.Progress, g.Folder = out.say, true })
+	if err != nil {
+		return err
+	}
+	defer disconnect()
+	files, err := appfiles.Template(s, dir, o.as)
+	if err == nil && !o.back {
+		err = o.buildStep(dir, out.say).Run(ctx, files)
+	}
+	if err != nil {
+		return err
+	}
+	c := d.Client
+	p, err := client.Get(ctx, c, api.GetPlan, o.planQuery())
+	if err != nil {
+		return err
+	}
+	out.plan(p, o.rehearse(ctx, c, p))
+	if o.diff {
+		if !p.Empty || p.Retargeted || len(p.Unknown) > 0 || len(p.Behind) > 0 || len(p.ChangedSettings) > 0 {
+			return cli.ErrProblems
+		}
+		return nil
+	}
+	if p.Blocked() != nil || len(p.Refused) > 0 {
+		out.say("this plan is refused, for the reasons that it lists")
+		return cli.ErrProblems
+	}
+	if !out.json && !p.Empty {
+		out.print("the digest of this plan is %s; to apply it: %s", p.Digest,
+			out.of.Apply(append(o.flagsOfPlan, "--apply", p.Digest)...))
+	}
+	return nil
+}
+
+// flagsOfPlan returns the flags that the user gave for a plan, without those that select or display it.
+func flagsOfPlan(cmd *cobra.Command) (flags []string) {
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		switch {
+		case slices.Contains([]string{"plan", "faults", "format", "to", "site", "as", "lang", "upgrade"}, f.Name):
+		case f.Value.Type() != "bool":
+			flags = append(flags, "--"+f.Name, f.Value.String())
+		case f.Value.String() == "true":
+			flags = append(flags, "--"+f.Name)
+		}
+	})
+	return flags
+}
+
+// selector returns the selector of the application in a folder.
+func (o options) selector(dir string) appdir.Selector {
+	return appdir.SelectorOf(cmp.Or(o.as, dir), o.environment)
+}
+
+func (o options) planQuery() api.PlanQuery {
+	return api.PlanQuery{
+		Choices: o.choices(), Back: o.back, Release: o.release, Restart: o.restart, Live: o.watch,
+		AtOnce: o.atOnce, Unadmitted: o.plan && o.as != "",
+	}
+}
+
+// rehearse returns what a plan will do; nil if there is nothing to say. A plan does not depend on it.
+func (o options) rehearse(ctx context.Context, c *client.Client, p api.Plan) *api.Rehearsal {
+	q, wanted := p.RehearsalIn(o.environment)
+	if !wanted || o.diff {
+		return nil
+	}
+	q.Quick = q.Quick || o.watch
+	r, err := client.Get(ctx, c, api.GetRehearsal, q)
+	if err != nil {
+		return nil
+	}
+	return &r
+}
+
+// timelineWidth lets an indented time line fit into 80 columns.
+const timelineWidth = 78
+
+// conflict prints why there is no plan, and what gives one.
+func (w *writer) conflict(c api.Conflict) {
+	for _, line := range c.Lines() {
+		text := strings.TrimLeft(line, " ")
+		w.print("%s%s", line[:len(line)-len(text)], locale.Say(w.s.Language(), text))
+	}
+}
+
+// rehearsal prints what users will notice of a plan; on request also what a fault would do.
+func (w *writer) rehearsal(r api.Rehearsal) {
+	if w.json {
+		w.line(jsonLine{Rehearsal: &r})
+		return
+	}
+	for _, line := range r.Timeline(timelineWidth) { // a translation would shift its columns
+		w.print("  %s", line)
+	}
+	w.planLines(r.Lines())
+	if w.faults {
+		w.planLines(r.FaultLines())
+	}
+}
+
+func (w *writer) planLines(lines []string) {
+	for _, line := range lines {
+		w.print("  %s", w.s.Styles().Step(locale.Say(w.s.Language(), line)))
+	}
+}

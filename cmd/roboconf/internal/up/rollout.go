@@ -1,0 +1,171 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// notReleased begins the last line after the manager went back by itself.
+const notReleased = "the new files were not released"
+
+// follow prints the progress of the rollout of a release until it is done, and with started until everything is
+// started. It returns api.ErrStuck if that does not happen, also after a way back. The next manager can be asked again.
+func (u *runner) follow(ctx context.Context, release int, started bool) error {
+	if release == 0 {
+		return nil
+	}
+	returned, err := u.printRollout(ctx, api.RolloutQuery{Release: release, Started: started})
+	u.returned = returned
+	u.sayDetached(ctx, err)
+	return err
+}
+
+// printRollout is follow without a change of u. returned is as in runner.
+func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned string, err error) {
+	var stuck *api.ApplyPart
+	err = client.Stream(ctx, u.c, api.GetRollout, q, func(part api.ApplyPart) error {
+		switch {
+		case strings.Contains(part.Text, api.AtGate):
+			u.out.say(part.Text)
+			u.out.say(display.AdvisePromotion(u.out.of))
+		case part.Text != "":
+			u.out.say(u.out.of.Complete(part.Text))
+		case part.Waiting != nil:
+			u.out.waiting(*part.Waiting, time.Now())
+		case part.Stuck:
+			stuck = &part
+		case part.Back != nil:
+			u.awaitPrinted(ctx, stuck.Status.Revision)
+			if stuck.Status.Rollout.State != manager.RolloutAborted { // an abort was printed with its reason
+				u.sayStuck(*stuck.Status)
+			}
+			u.out.stuck(*stuck.Status)
+			u.out.plan(*part.Back, nil)
+		case part.Rehearsal != nil:
+			if !u.out.json {
+				u.out.planLines(part.Rehearsal.Visitor.Lines())
+			}
+			u.out.rehearsal(*part.Rehearsal)
+		}
+		if part.Back != nil && stuck.Status.Rollout.Reason != "" {
+			returned = notReleased + ": " + stuck.Status.Rollout.Reason
+		} else if part.Back != nil || part.Returned {
+			returned = cmp.Or(returned, notReleased)
+		}
+		return nil
+	})
+	u.out.showLast(nil)
+	switch interrupted := ctx.Err() != nil || errors.Is(err, api.ErrEnded) || errors.Is(err, client.ErrConnection); {
+	case err == nil && stuck != nil:
+		return returned, api.ErrStuck
+	case err != nil && !interrupted && (stuck != nil || errors.Is(err, api.ErrReplaced)):
+		u.out.say(err.Error())
+		return returned, cli.ErrProblems
+	}
+	return returned, err
+}
+
+// sayDetached says after the end of a response whether the manager goes on without this command.
+func (u *runner) sayDetached(ctx context.Context, err error) {
+	left := ctx.Err() != nil || errors.Is(err, client.ErrConnection)
+	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
+	if u.applying && left && u.until != "" {
+		text := "the manager continues with the plan; see " + u.out.of.Command("status")
+		if u.existed { // a first deployment has no rollout
+			text += "; while its rollout is open, " + u.out.of.CommandWith("do", "abort rollout") + " undoes it"
+		}
+		u.out.say(text)
+	}
+}
+
+// report prints the rollout of a release and its result in the background, until stop is called.
+func (u *runner) report(ctx context.Context, release int) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var work sync.WaitGroup
+	work.Go(func() {
+		var returned string
+		var err error
+		if release != 0 {
+			returned, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
+		}
+		u.returned = returned
+		if err == nil || returned != "" && errors.Is(err, api.ErrStuck) {
+			_ = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
+		}
+		if returned != "" {
+			u.out.say(returned)
+		}
+	})
+	return func() { cancel(); work.Wait() }
+}
+
+// failedStop returns an error if a stop recipe has paused a requested restart, because released programs exit with 2 then.
+func (u *runner) failedStop(ctx context.Context) error {
+	if !u.restart {
+		return nil
+	}
+	st, err := u.c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	for _, i := range st.Instances {
+		if strings.HasPrefix(st.Rollout.Reason, i.Path+": "+lifecycle.Stop.String()+": ") {
+			return fmt.Errorf("restart %s", st.Rollout.Reason)
+		}
+	}
+	return nil
+}
+
+// reportStuck says that the rollout or the instances make no progress, and why.
+func (u *runner) reportStuck(ctx context.Context) error {
+	st, err := u.c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	u.awaitPrinted(ctx, st.Revision)
+	u.sayStuck(st)
+	return u.explainStuck(ctx)
+}
+
+// explainStuck lists the instances that are not started, and offers the way back.
+func (u *runner) explainStuck(ctx context.Context) error {
+	st, err := u.c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	u.out.stuck(st)
+	if st.Rollout.Failed && u.neverGood(ctx) {
+		u.out.say("there is no good release to return to")
+	} else if advice := display.AdviseRollout(u.out.of, st.Rollout); advice != "" {
+		u.out.say(advice)
+	}
+	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
+		return cli.ErrProblems
+	}
+	if st.Rollout.Open() && st.Rollout.NoReturn != "" {
+		return cli.ErrProblems
+	}
+	if err := u.offerBack(ctx); err != nil {
+		u.out.say("the way back failed: " + err.Error())
+	}
+	return cli.ErrProblems
+}
+
+// neverGood reports whether it is known that no release has been good.
+func (u *runner) neverGood(ctx context.Context) bool {
+	list, err := client.Get(ctx, u.c, api.GetReleases, api.None{})
+	return err == nil && !slices.ContainsFunc(list, func(r api.Release) bool { return r.Result == api.ReleaseGood })
+}

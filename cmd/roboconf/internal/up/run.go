@@ -1,0 +1,411 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/sources"
+)
+
+// runner is a roboconf up that is connected to the manager of its deployment.
+type runner struct {
+	options
+	dir     string // the folder of the application
+	c       *client.Client
+	manager api.ManagerRequest
+	out     *writer
+	output  logPrinter
+	built   func() error // waits for the first build of the images
+
+	name      string        // of the application
+	recipes   string        // how they are executed
+	confirmed string        // the name of the environment, as the user typed it
+	agreed    *api.Plan     // for which the manager was replaced; nil once it is applied
+	fresh     bool          // this command started the manager
+	alone     bool          // no other up attends the deployment, so this one decides when it ends
+	done      bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
+	ended     chan struct{} // closed when the manager ends
+
+	applying  bool     // a manager has begun a plan, and the end of that was not seen
+	begun     int      // the release that the manager has stored for this command; 0 for none
+	returned  string   // the last line, if the manager has left that release for the last good one
+	invalid   string   // what was said last about saved files that could not be applied
+	existed   bool     // it was deployed before this command
+	unapplied []string // the changes of the files that the plan refuses
+
+	started *api.Status // of an environment in which everything has started; its address is printed last
+
+	printed atomic.Uint64 // revision of the last event that was printed
+	more    chan struct{} // receives a value after that
+}
+
+const (
+	// mostBrief is how many managers in a row may end unexpectedly within a short time before up gives up.
+	mostBrief = 10
+	brief     = 10 * time.Second
+)
+
+func (u *runner) run(ctx context.Context) (err error) {
+	u.out.faults = u.faults
+	u.output = logPrinter{out: u.out, begun: time.Now()}
+	if u.watch && u.restart {
+		u.out.say("live reload is on: a save upgrades the instances that it changes; --restart=false turns it off")
+	} else if u.watch {
+		u.out.say("live reload is off: saved files are applied, but only rollouts and services restart instances")
+	}
+	for ended := 0; ended < mostBrief; ended++ {
+		begun := time.Now()
+		if err = u.awaitBuild(ctx, u.start(ctx)); err == nil {
+			err = u.connected(ctx)
+		}
+		if !errors.Is(err, api.ErrManagerEnded) {
+			return err
+		}
+		if time.Since(begun) > brief {
+			ended = 0
+		}
+		if u.replaced(ctx) {
+			u.out.say("another version of roboconf manages the deployment now")
+		} else {
+			u.out.say("the manager ended unexpectedly; starting it again")
+		}
+	}
+	return err
+}
+
+// start makes sure that a manager runs. One that must be replaced for a plan stays until the user has agreed to that.
+func (u *runner) start(ctx context.Context) (err error) {
+	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.say)
+	for errors.Is(err, api.ErrRestart) || errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "" {
+		if u.agreed != nil {
+			u.out.say(newPlan)
+		}
+		var p api.Plan
+		installs := api.Arg(err, api.ArgInstalls) != ""
+		if p, err = u.propose(ctx); err != nil {
+			return err
+		}
+		if installs {
+			return u.install(ctx, p)
+		}
+		if err = u.askSecrets(ctx, p.Missing); err != nil { // the next manager uses them at once
+			return err
+		}
+		p.Missing = nil
+		q := u.manager
+		u.agreed, q.Approval = &p, u.approval(p)
+		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.say)
+	}
+	return u.adviseConsent(ctx, err)
+}
+
+// install creates the manager for a plan that was made without it.
+func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
+	q := u.manager
+	q.Shown = shown.Digest
+	if u.fresh, err = u.c.Manage(ctx, q, u.out.say); err != nil {
+		return err
+	}
+	// Otherwise the plan is proposed again, with its error.
+	if p, err := client.Get(ctx, u.c, api.GetPlan, u.planQuery()); err == nil && p.Digest == shown.Digest {
+		u.agreed = &p
+	}
+	return nil
+}
+
+// replaced waits for a moment for the manager of another command: a newer version ends the older one, then starts its own.
+func (u *runner) replaced(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	tick := time.NewTicker(100 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		if st, err := u.c.Status(ctx); err == nil && st.Running {
+			return true
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return false
+		}
+	}
+}
+
+// connected applies the files to the deployment, then watches it until the command or the manager ends.
+func (u *runner) connected(ctx context.Context) error {
+	st, err := u.c.Status(ctx)
+	if err != nil {
+		return err
+	}
+	u.name, u.recipes = st.Name, st.Recipes
+	u.out.output = func(path, op string) []string {
+		lines, _ := client.Get(context.WithoutCancel(ctx), u.c, api.GetOutput, api.OutputQuery{Path: path, Op: op})
+		return lines // the failure is printed without them too
+	}
+	u.out.record.found(st)
+	u.printed.Store(st.Revision)
+	u.more = make(chan struct{}, 1)
+	following, stop := context.WithCancel(context.WithoutCancel(ctx))
+	var work sync.WaitGroup
+	work.Go(func() {
+		err := u.c.Events(following, api.EventQuery{Since: st.Revision}, u.print) // it ends with the manager
+		if errors.Is(err, api.ErrMissed) {
+			u.out.say("further changes are not shown, because the output was read too slowly; see roboconf status")
+		}
+	})
+	if u.logs {
+		work.Go(func() { u.output.follow(following, u.c) })
+	}
+	first := make(chan bool, 1)
+	u.ended = make(chan struct{})
+	work.Go(func() {
+		defer close(u.ended)
+		take := func(alone bool) error { first <- alone; return nil }
+		_ = client.Follow(following, u.c, api.GetAttend, api.None{}, take) // how it ends is asked below
+	})
+	select {
+	case alone := <-first:
+		u.alone = u.alone || alone // also after another manager took over
+	case <-u.ended:
+	}
+	if !u.alone && (u.watch || u.trace != "") {
+		stop()
+		work.Wait()
+		return fmt.Errorf("%w (process %d); wait until it is done, or end it", api.ErrHeld, st.Pid)
+	}
+	err = u.lost(ctx, u.work(ctx))
+	if u.alone || err != nil && ctx.Err() == nil {
+		err = u.end(ctx, err)
+	}
+	if printed := err == nil || errors.Is(err, cli.ErrProblems); u.until == "" || !printed {
+		time.AfterFunc(gathered, stop) // the last events are still printed
+	} else {
+		stop()
+	}
+	work.Wait()
+	if err == nil && u.started != nil {
+		u.out.address(*u.started)
+	}
+	return err
+}
+
+// lost returns api.ErrManagerEnded if an error was caused by the end of the manager.
+func (u *runner) lost(ctx context.Context, err error) error {
+	if err == nil || ctx.Err() != nil || errors.Is(err, api.ErrManagerEnded) || errors.Is(err, client.ErrConnection) {
+		return err
+	}
+	moment := time.NewTimer(gathered)
+	defer moment.Stop()
+	select {
+	case <-u.ended:
+		if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); errors.Is(err, client.ErrConnection) {
+			return err
+		} else if !removed {
+			return api.ErrManagerEnded
+		}
+	case <-moment.C:
+	}
+	return err
+}
+
+// work applies the files once. If no other up attends the deployment, it then stays until Ctrl-C.
+func (u *runner) work(ctx context.Context) error {
+	var looks <-chan watch.Look
+	if u.watch { // before the files are read: applying them may take long
+		watching, stop := context.WithCancel(ctx)
+		defer stop()
+		looks = watch.StartScoped(watching, u.dir, sources.ScopeOf)
+		<-looks // the watch is active
+	}
+	if !u.done {
+		if err := u.c.AwaitAgents(ctx, u.out.say); err != nil {
+			return err
+		}
+		if err := u.bring(ctx); err != nil {
+			return err
+		}
+		u.done = true
+	}
+	if u.alone && u.until == "" {
+		if u.existed && !u.keep {
+			u.out.say("Ctrl-C removes " + u.name + " with its machines; to leave it running, close this terminal")
+		}
+		return u.stay(ctx, looks)
+	}
+	err := u.follow(ctx, u.begun, u.until != "")
+	switch {
+	case u.returned != "" && errors.Is(err, api.ErrStuck): // the manager went back by itself, and that was shown
+		defer u.out.say(u.returned)
+		return cmp.Or(u.reportStarted(ctx), cli.ErrProblems)
+	case errors.Is(err, api.ErrStuck) && u.until != "":
+		return cmp.Or(u.failedStop(ctx), u.reportStuck(ctx))
+	case errors.Is(err, api.ErrStuck):
+		return cmp.Or(u.failedStop(ctx), cli.ErrProblems)
+	case err != nil || u.until == "":
+		return err
+	}
+	if err = u.reportStarted(ctx); errors.Is(err, api.ErrStuck) {
+		return u.explainStuck(ctx)
+	}
+	if err == nil && len(u.unapplied) > 0 {
+		u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
+		return cli.ErrProblems
+	}
+	if err == nil && u.outdated != "" && !u.back {
+		u.out.say("the deployment still differs from the project: " + u.outdated)
+		return cli.ErrProblems
+	}
+	return err
+}
+
+// gathered is how long changes of an instance are merged into one event, with a margin.
+const gathered = 200 * time.Millisecond
+
+// print prints an event. Events of other applications have only a revision.
+func (u *runner) print(e feed.Event) error {
+	if e.What != "" {
+		u.out.event(e)
+	}
+	u.printed.Store(e.Rev)
+	select {
+	case u.more <- struct{}{}:
+	default:
+	}
+	return nil
+}
+
+// awaitPrinted waits until all events up to a revision are printed, but not for ever: the stream of events may have ended.
+func (u *runner) awaitPrinted(ctx context.Context, revision uint64) {
+	ctx, cancel := context.WithTimeout(ctx, 10*gathered)
+	defer cancel()
+	for u.printed.Load() < revision {
+		select {
+		case <-u.more:
+		case <-u.ended: // the rest is lost
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// reportStarted waits until everything is started or there is no more progress, and prints the result.
+func (u *runner) reportStarted(ctx context.Context) error {
+	err := u.c.AwaitStarted(ctx)
+	if ctx.Err() != nil || err != nil && !errors.Is(err, api.ErrStuck) {
+		return err
+	}
+	st, wrong := u.c.Status(ctx)
+	if wrong != nil {
+		return wrong
+	}
+	u.awaitPrinted(ctx, st.Revision)
+	if err != nil {
+		u.sayStuck(st)
+		return err
+	}
+	u.out.say(u.name + ": " + display.StartedCount(st))
+	if st.Outdated() > 0 && !st.Rollout.Open() {
+		u.out.say(display.AdviseUpgrade(u.out.of))
+	}
+	if st.Environment != "" && u.until != "" {
+		u.started = &st
+		return nil
+	}
+	for _, i := range st.Instances {
+		for _, a := range display.Addresses(i.Published) {
+			u.out.say("  " + i.Path + " " + a)
+		}
+	}
+	return nil
+}
+
+// stay waits for Ctrl-C, or for the end of the manager. It applies the files at each look.
+func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
+	u.trust = false // --trust is only valid for the first plan
+	stop := u.report(ctx, u.begun)
+	defer func() { stop() }()
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-u.ended:
+			if removed, err := client.Get(ctx, u.c, api.GetExit, api.None{}); !removed {
+				return errors.Join(api.ErrManagerEnded, err)
+			}
+			return nil
+		case _, open := <-looks:
+			if !open {
+				looks = nil
+				continue
+			}
+			if release := u.reload(ctx); release != 0 {
+				stop()
+				u.begun, stop = release, u.report(ctx, release)
+			}
+		}
+	}
+}
+
+// end removes the deployment after Ctrl-C, unless it should stay. A second Ctrl-C exits at once, while the manager
+// continues. why is the error so far.
+func (u *runner) end(ctx context.Context, why error) error {
+	if errors.Is(context.Cause(ctx), errTerminalGone) {
+		return nil
+	}
+	if errors.Is(why, api.ErrManagerEnded) {
+		return why
+	}
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	defer signal.Stop(signals)
+	last, stop := cli.UntilSignal(ctx, signals)
+	defer stop()
+	var removal api.Removal
+	down := func() (err error) {
+		// An environment is only removed while it is empty.
+		confirmed := api.WithConfirmation(last, u.environment)
+		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(string) {}) // its progress comes as events
+		return err
+	}
+	if why != nil && (ctx.Err() == nil || u.until != "" && !u.applying) { // a failure, or Ctrl-C at a question
+		if st, err := u.c.Status(last); err == nil && len(st.Instances) == 0 && u.fresh { // only the broker was started
+			return errors.Join(why, down())
+		}
+	}
+	if why == nil && ctx.Err() == nil && u.until == "" { // another terminal removed it
+		u.out.say(u.name + " is undeployed and its machines are removed")
+		return nil
+	}
+	if u.keep || u.until != "" || why != nil && ctx.Err() == nil {
+		if why == nil || ctx.Err() != nil {
+			u.out.say("the machines keep running; to remove them, run " + u.out.of.Removal())
+		}
+		return why
+	}
+	u.out.say("undeploying " + u.name + "; press Ctrl-C to exit at once")
+	if err := down(); err != nil {
+		return fmt.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.Removal())
+	}
+	u.out.say(u.name + " is undeployed and its machines are removed")
+	display.SayVolumes(u.out.s, u.out.of, removal)
+	if u.returned != "" && !u.watch {
+		return cli.ErrProblems
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package up
+
+import (
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/simulator/trace"
+	"github.com/roboconf/workbench/tui/lab"
+)
+
+// recorder writes events to a file, in the format of roboconf sim --trace. A nil recorder writes nothing.
+type recorder struct {
+	file  *os.File
+	lines *trace.Encoder
+	began time.Time
+	err   error // the first thing that could not be written
+}
+
+// newRecorder creates the file; nil for "".
+func newRecorder(file string) (*recorder, error) {
+	if file == "" {
+		return nil, nil
+	}
+	f, err := os.Create(file)
+	if err != nil {
+		return nil, fmt.Errorf("save the trace in %s: %w", file, cli.Cause(err))
+	}
+	return &recorder{file: f, lines: trace.NewEncoder(f), began: time.Now()}, nil
+}
+
+// found writes the initial states.
+func (r *recorder) found(st api.Status) {
+	if r == nil {
+		return
+	}
+	for _, i := range st.Instances {
+		if i.State != lifecycle.NotDeployed {
+			r.write(trace.Entry{Kind: trace.State, Path: i.Path, From: i.State.String(), To: i.State.String(), Text: "as it was before"})
+		}
+	}
+}
+
+// event writes an event, unless traces have no entry for it.
+func (r *recorder) event(e feed.Event) {
+	if r == nil {
+		return
+	}
+	if entry, told := lab.EntryOf(e); told {
+		entry.At = max(0, e.Time.Sub(r.began))
+		r.write(entry)
+	}
+}
+
+func (r *recorder) write(e trace.Entry) {
+	if err := r.lines.Encode(e); err != nil && r.err == nil {
+		r.err = fmt.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
+	}
+}
+
+// close closes the file, and returns the first error.
+func (r *recorder) close() error {
+	if r == nil {
+		return nil
+	}
+	if err := r.file.Close(); err != nil && r.err == nil {
+		r.err = fmt.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
+	}
+	return r.err
+}

@@ -1,0 +1,260 @@
+// Package up has the commands that plan and apply files: up, push, plan, diff and back.
+package up
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/server"
+)
+
+type options struct {
+	host                                   *reach.Host
+	machines                               platform.Kind
+	broker, recipes, until, format, domain string
+	apply                                  string
+	environment                            string   // "" for this host
+	as                                     string   // folder of the user, if this is a copy on the host of the manager
+	flagsOfPlan                            []string // the flags that the user gave, which roboconf up --apply needs again
+	confirm                                string   // question before a plan is applied; "" for none
+	outdated                               string   // see TellIfOutdated
+	plan                                   bool
+	diff                                   bool // with plan: only the steps, and ErrProblems if there are any
+	faults                                 bool // plans say what a fault during them would do
+	atOnce                                 bool // see AtOnceHelp
+	upgrade                                bool // see upgradeHelp
+	orBack                                 bool // return to the last good files if not everything is started
+	back                                   bool // apply the last good files, see roboconf back
+	release                                int  // with back: those of this release instead
+	reports, reportsTo, scenario, trace    string
+	watch, restart, keep, verbose, trust   bool
+	logs, attached                         bool
+	beat, grace                            time.Duration
+}
+
+const restartHelp = "upgrade all outdated instances in place, one after another, also without a rollout file"
+
+const upgradeHelp = "do not ask: allow additions and restarts, and refuse a plan that can lose data"
+
+const AtOnceHelp = `stop all that changes, then upgrade and start it; ignores "at least" and stages`
+
+// Command returns roboconf up.
+func Command(s cli.Streams, h *reach.Host) *cobra.Command {
+	o := options{host: h}
+	cmd := &cobra.Command{
+		Use:   "up [DIR]",
+		Short: "Run an application on this host",
+		Long: "Runs the application on this host, with a broker, a manager, and one agent per machine. Shows the plan first.\n" +
+			"Machines are containers. If there is no container engine, they are processes of this host, and recipes are only simulated.\n" +
+			"\n" +
+			"The command stays in the foreground and prints each change. Ctrl-C undeploys everything (with --keep, the machines keep running);\n" +
+			"a second Ctrl-C exits at once. If the application is already deployed, only the differences are applied. If another terminal\n" +
+			"runs roboconf up for it, this command ends after that.\n" +
+			"The manager of the deployment runs in the background, so nothing changes when the terminal is closed. It ends with the deployment.\n" +
+			"roboconf status, logs and down work from other terminals, and after a crash.\n" +
+			"\n" +
+			"With --watch, each saved file of the model is applied, and the instances that it changes are upgraded (live\n" +
+			"reload). With --restart=false, only services are, and all components if there is a rollout file.\n" +
+			"\n" +
+			"With --plan, the command only shows the plan and its digest. --apply DIGEST then applies exactly this plan: if the files or the\n" +
+			"deployment changed since, it refuses.\n" +
+			"\n" +
+			"--broker takes one of:\n" +
+			"  embedded                     the built-in broker, inside the manager (default)\n" +
+			"  beside                       the built-in broker in a container, used if machines cannot reach this host\n" +
+			"  rabbitmq                     RabbitMQ as a private process\n" +
+			"  container                    RabbitMQ in a container\n" +
+			"  amqp://HOST, amqps://HOST    an existing broker, with ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD\n" +
+			"An existing deployment switches to this broker while its machines keep running.\n" +
+			"\n" +
+			"Exit code: 0 success; 1 the rollout did not finish, not everything is started (--until), or the\n" +
+			"scenario failed (--scenario), or the model lacks changes of its project (--until); 2 the command could not run,\n" +
+			"also because the application has severe problems.",
+		Example: "  roboconf up samples/lamp\n  roboconf up --watch samples/hello\n  roboconf up --machines processes samples/lamp\n  roboconf up --until started samples/lamp\n  roboconf up --plan samples/lamp",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.restart = o.restart || o.watch && !cmd.Flags().Changed("restart")
+			dir, err := projects.OfferInit(cmd.Context(), s, appdir.Of(args))
+			if err != nil {
+				return err
+			}
+			if o.plan {
+				projects.TellIfOutdated(cmd.Context(), s, dir)
+				o.flagsOfPlan = flagsOfPlan(cmd)
+				return o.showPlan(cmd.Context(), s, dir)
+			}
+			if o.outdated, err = projects.OfferUpdate(cmd.Context(), s, dir); err != nil {
+				return err
+			}
+			return o.run(cmd.Context(), s, dir)
+		},
+	}
+	o.flags(cmd)
+	return cmd
+}
+
+func (o *options) flags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&o.broker, "broker", "", "embedded, beside, rabbitmq, container or an address (default: as last time, or embedded)")
+	cmd.Flags().StringVar(&o.domain, "domain", "", "join the deployment with this name, or begin it; its applications can be bound to each other (default: its own)")
+	cmd.Flags().StringVar((*string)(&o.machines), "machines", "",
+		"containers or processes (default: as last time, or containers if there is a container engine)")
+	cmd.Flags().StringVar(&o.recipes, "recipes", "", "run, or pretend to simulate them (default: as last time, or run in containers, pretend in processes)")
+	cmd.Flags().StringVar(&o.until, "until", "", "started: exit when everything is started; the machines keep running until roboconf down")
+	cmd.Flags().BoolVar(&o.plan, "plan", false, "show what would be done and its digest, and change nothing")
+	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, from --plan")
+	cmd.Flags().StringVar(&o.format, "format", "text", "text or json (one object per line)")
+	cmd.Flags().StringVar(&o.reports, "reports", "", "folder with templates (*.tpl) for reports about the deployment, kept up to date")
+	cmd.Flags().StringVar(&o.reportsTo, "reports-to", "", "output folder of the reports")
+	cmd.Flags().BoolVar(&o.watch, "watch", false, "apply files when they are saved, with live reload")
+	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp+" (default with --watch)")
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, AtOnceHelp)
+	cmd.Flags().StringVar(&o.scenario, "scenario", "", "play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
+	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
+	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
+	cmd.Flags().BoolVar(&o.trust, "trust", false, "allow the application to use this host as the plan shows; see roboconf trust")
+	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")
+	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
+	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")
+	cli.DurationFlag(cmd, &o.beat, "beat", time.Second, "interval between two heartbeats of an agent")
+	cli.DurationFlag(cmd, &o.grace, "grace", deployment.Grace, "when undeploying, kill recipes that made no progress "+
+		"for this long")
+	cli.CompleteWords(cmd, "broker", string(brokers.Embedded), string(brokers.Sidecar), string(brokers.RabbitMQ),
+		string(brokers.Container), "amqp://", "amqps://")
+	cli.CompleteWords(cmd, "machines", o.host.Platforms().Local()...)
+	cli.CompleteWords(cmd, "recipes", deployment.Run, deployment.Simulated)
+	cli.CompleteWords(cmd, "until", "started")
+	cli.CompleteWords(cmd, "format", "text", "json")
+}
+
+// check validates the options.
+func (o options) check() error {
+	switch {
+	case o.format != "text" && o.format != "json":
+		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+	case o.until != "" && o.until != "started":
+		return fmt.Errorf("unknown value %q for --until: use started", o.until)
+	case o.recipes != "" && o.recipes != deployment.Simulated && o.recipes != deployment.Run:
+		return fmt.Errorf("unknown value %q for --recipes: use pretend or run", o.recipes)
+	case o.environment == "" && o.machines != "" && !o.host.Platforms().Find(o.machines).Local:
+		return fmt.Errorf("unknown value %q for --machines: use %s",
+			o.machines, strings.Join(o.host.Platforms().Local(), " or "))
+	case o.plan && (o.apply != "" || o.until != "" || o.watch || o.scenario != ""):
+		return errors.New("--plan cannot be used with --apply, --until, --watch or --scenario")
+	case o.apply != "" && o.scenario != "":
+		return errors.New("--apply and --scenario cannot be used together")
+	case o.until != "" && o.watch:
+		return errors.New("--until and --watch cannot be used together")
+	case o.atOnce && (o.watch || o.scenario != ""):
+		return errors.New("--at-once cannot be used with --watch or --scenario")
+	case (o.reports == "") != (o.reportsTo == ""):
+		return errors.New("--reports and --reports-to must be used together")
+	case o.scenario != "" && (o.until != "" || o.watch):
+		return errors.New("--scenario cannot be used with --until or --watch")
+	case o.grace < time.Second:
+		return fmt.Errorf("--grace %s is too short: the minimum is 1s", o.grace)
+	case o.beat < 10*time.Millisecond:
+		return fmt.Errorf("--beat %s is too short: the minimum is 10ms", o.beat)
+	case o.broker == "":
+		return nil
+	}
+	return brokers.Choice(o.broker).Check()
+}
+
+func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error) {
+	if err := o.check(); err != nil {
+		return err
+	}
+	missing := appdir.CheckFolder(dir)
+	if missing != nil && !errors.Is(missing, fs.ErrNotExist) {
+		return missing
+	}
+	var files *template.Template
+	if missing == nil && !o.back { // the manager reports a missing folder
+		if files, err = appfiles.Template(s, dir, o.as); err != nil {
+			return err
+		}
+	}
+	ctx, s, detach := attached(ctx, s)
+	defer detach()
+	var local *server.Gateway
+	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust)}
+	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
+		func(g *server.Gateway) {
+			if local, g.Folder = g, true; o.verbose {
+				g.Options.Log = slog.New(slog.NewTextHandler(s.Err, &slog.HandlerOptions{Level: slog.LevelDebug}))
+			}
+		})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, disconnect()) }()
+	if o.watch && d.Environment != "" {
+		return fmt.Errorf("--watch never applies files to the environment %s; use roboconf push", d.Environment)
+	}
+	if o.scenario != "" && local == nil {
+		return errors.New("--scenario needs the folder of an application whose manager runs on this host")
+	}
+	dir, o.attached = d.Source, o.attached || o.verbose
+	u := &runner{options: o, dir: dir, c: d.Client, out: newWriter(s, o.selector(dir), o.format)}
+	if u.manager, err = o.managerRequest(); err != nil {
+		return err
+	}
+	if u.out.record, err = newRecorder(o.trace); err != nil {
+		return err
+	}
+	return errors.Join(u.buildAndRun(ctx, files, local), u.out.record.close())
+}
+
+// buildAndRun gets the images of the files, which may be nil, then applies them or plays the scenario.
+func (u *runner) buildAndRun(ctx context.Context, files *template.Template, local *server.Gateway) error {
+	end, err := u.beginBuild(ctx, files)
+	defer end()
+	switch {
+	case err != nil:
+		return err
+	case u.scenario == "":
+		return u.run(ctx)
+	}
+	if err := u.built(); err != nil {
+		return err
+	}
+	return u.play(ctx, local)
+}
+
+func (o options) choices() api.Choices {
+	return api.Choices{Domain: o.domain, Machines: o.machines, Recipes: o.recipes}
+}
+
+// managerRequest describes the manager that the options need. Its folders do not depend on the working directory.
+func (o options) managerRequest() (q api.ManagerRequest, err error) {
+	q = api.ManagerRequest{
+		Choices: o.choices(), Known: o.back, Back: o.back, Release: o.release, Restart: o.restart, Attached: o.attached,
+		Broker: o.broker, Beat: o.beat, Grace: o.grace, AtOnce: o.atOnce,
+	}
+	if o.reports == "" {
+		return q, nil
+	}
+	if q.Reports, err = filepath.Abs(o.reports); err == nil {
+		q.ReportsTo, err = filepath.Abs(o.reportsTo)
+	}
+	return q, err
+}

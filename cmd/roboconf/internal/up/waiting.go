@@ -1,0 +1,128 @@
+package up
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// How often a log repeats what machines wait for.
+const (
+	firstWaitingLine = 2 * time.Second  // shorter activities are not mentioned
+	changedWaiting   = 5 * time.Second  // the least time between two lines
+	sameWaiting      = 30 * time.Second // while nothing changes
+)
+
+// mostWaitingLines is how many lines of a terminal say what machines wait for.
+const mostWaitingLines = 8
+
+// waitingLog decides what a log says while machines wait. The zero value has said nothing.
+type waitingLog struct {
+	activities string    // those of the last line, without times
+	last       time.Time // when that was said
+	troubles   []string  // those that were said, and still hold
+	costs      bool      // it has said which machines cost money
+}
+
+// due reports whether the activities are worth a line now.
+func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
+	activities := strings.Join(w.Activities(time.Time{}), "; ")
+	lasting := func(m api.WaitingMachine) bool { return now.Sub(m.Since) >= firstWaitingLine }
+	since := now.Sub(l.last)
+	if !slices.ContainsFunc(w.Machines, lasting) || since < changedWaiting ||
+		activities == l.activities && since < sameWaiting {
+		return false
+	}
+	l.activities, l.last = activities, now
+	return true
+}
+
+// news returns the lines of the troubles that were not said yet. A console is shown once, although it may grow.
+func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []string) {
+	said := l.troubles
+	l.troubles = nil
+	for _, trouble := range w.Troubles() {
+		if l.troubles = append(l.troubles, trouble[0]); !slices.Contains(said, trouble[0]) {
+			lines = append(lines, trouble...)
+		}
+	}
+	if costs := display.CostsLine(w, of); lines != nil && costs != "" && !l.costs {
+		lines, l.costs = append(lines, costs), true
+	}
+	return lines
+}
+
+// waiting prints what machines wait for: in a terminal as last lines that are replaced, otherwise now and then.
+func (w *writer) waiting(waiting api.Waiting, now time.Time) {
+	news := w.waits.news(waiting, w.of)
+	if w.json {
+		if w.waits.due(waiting, now) || news != nil {
+			w.line(jsonLine{Waiting: &waiting})
+		}
+		return
+	}
+	for _, line := range news {
+		w.say(line)
+	}
+	lines := waiting.Activities(now)
+	if width := cli.TerminalWidth(w.s.Err); width > 1 && w.s.ColorErr {
+		lines = lines[:min(len(lines), mostWaitingLines)]
+		for i, line := range lines {
+			lines[i] = cell.Cut(sanitize.Plain(line), width-1, "...")
+		}
+		w.showLast(lines)
+	} else if w.waits.due(waiting, now) {
+		w.say(strings.Join(lines, "; "))
+	}
+}
+
+// showLast shows lines in the terminal until the next output. They must fit its width.
+func (w *writer) showLast(lines []string) {
+	w.lock()
+	defer w.mu.Unlock()
+	for _, line := range lines {
+		fmt.Fprintln(w.s.Err, line)
+	}
+	w.lastShown = len(lines)
+}
+
+// lock locks the writer, and erases the lines of showLast.
+func (w *writer) lock() {
+	w.mu.Lock()
+	if w.lastShown > 0 {
+		fmt.Fprintf(w.s.Err, "\r\x1b[%dA\x1b[J", w.lastShown) // up, then erase below (ECMA-48, CUU and ED)
+		w.lastShown = 0
+	}
+}
+
+// address prints where the application is. Its address is the last line, alone, for scripts.
+func (w *writer) address(st api.Status) {
+	var endpoints, machines []string
+	for _, i := range st.Instances {
+		for _, e := range i.Endpoints {
+			endpoints = append(endpoints, "  "+i.Path+" "+e)
+		}
+		if i.PublicAddress != "" {
+			machines = append(machines, i.Path+" "+i.PublicAddress)
+		}
+	}
+	if len(endpoints) > 1 {
+		w.say(strings.Join(endpoints, "\n"))
+	}
+	switch {
+	case st.Endpoint != "" && w.json:
+		w.line(jsonLine{Endpoint: st.Endpoint})
+	case st.Endpoint != "":
+		w.print("%s", st.Endpoint)
+	case machines != nil:
+		w.say("the model publishes no port (machine.ports); the machines are at: " + api.Few(machines))
+	}
+}

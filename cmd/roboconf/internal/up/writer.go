@@ -1,0 +1,386 @@
+package up
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/tui/theme"
+)
+
+// writer prints the output of up: results to out, messages to err. Two goroutines use it.
+type writer struct {
+	s      cli.Streams
+	of     appdir.Selector
+	json   bool
+	faults bool // see options
+	record *recorder
+	// output returns the last lines of a failed recipe; nil while nothing runs.
+	output func(path, op string) []string
+	told   map[string]failed    // the failure of each instance that was shown last
+	raised map[string]time.Time // when each event of a probe was raised last
+	// reasons has the machine for which each reason of a failure was printed.
+	reasons   map[string]string
+	waits     waitingLog
+	lastShown int // how many lines showLast has written
+	mu        sync.Mutex
+}
+
+// failed is a failure that was printed, with the output of its recipe.
+type failed struct {
+	at      time.Time
+	printed string
+}
+
+func newWriter(s cli.Streams, of appdir.Selector, format string) *writer {
+	w := &writer{s: s, of: of, json: format == "json", told: map[string]failed{}, raised: map[string]time.Time{}}
+	if w.reasons = map[string]string{}; !w.json {
+		w.s = s.Cleaned()
+	}
+	return w
+}
+
+// The lines as JSON: each has one of the keys.
+type (
+	jsonLine struct {
+		Plan      *api.Plan      `json:"plan,omitempty"`
+		Event     *feed.Event    `json:"event,omitempty"`
+		Stuck     *api.Status    `json:"stuck,omitempty"`
+		Output    *api.LogLine   `json:"output,omitempty"`    // with --logs
+		Story     string         `json:"story,omitempty"`     // a failed expectation of the scenario
+		Rehearsal *api.Rehearsal `json:"rehearsal,omitempty"` // what the plan will do, see roboconf push
+		Waiting   *api.Waiting   `json:"waiting,omitempty"`   // what the machines of an environment wait for
+		Endpoint  string         `json:"endpoint,omitempty"`  // the address of the application, at the end
+	}
+)
+
+func (w *writer) line(l jsonLine) {
+	w.lock()
+	defer w.mu.Unlock()
+	_ = cli.WriteJSON(w.s.Out, l, "") // the reader is gone
+}
+
+func (w *writer) print(format string, args ...any) {
+	w.lock()
+	defer w.mu.Unlock()
+	fmt.Fprintf(w.s.Out, format+"\n", args...)
+}
+
+func (w *writer) say(text string) {
+	w.lock()
+	defer w.mu.Unlock()
+	w.s.Say("%s", text)
+}
+
+// plan prints the plan before it is applied. A rehearsal comes before steps, and after phases.
+func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
+	if w.json {
+		w.jsonPlan(p, r)
+		return
+	}
+	if p.Conflict != nil && p.Phases == 0 {
+		for k, cure := range p.Conflict.Cures {
+			if cure.Text == "push --at-once" && w.of.Environment == "" {
+				p.Conflict.Cures[k].Text = "up --at-once"
+			}
+		}
+		w.conflict(*p.Conflict)
+		return
+	}
+	if p.Retargeted && p.Blocked() != nil {
+		w.print("%s: the targets of the environment changed", p.App)
+	} else if p.Retargeted {
+		w.print("%s: the targets of the environment changed; machines that exist stay, new ones use them; "+
+			"expires and allow apply to all", p.App)
+	}
+	if len(p.Unknown) > 0 {
+		w.print("%s: the present state of %s is not known; the files are compared with the last known one", p.App, strings.Join(p.Unknown, ", "))
+	}
+	switch {
+	case p.Empty && p.Retargeted: // only its notes follow
+	case p.Empty && len(p.Unknown) > 0 && len(p.ChangedSettings) == 0:
+		w.print("%s: the files do not differ from it; roboconf status says why it is not known", p.App)
+		return
+	case p.Blocked() != nil:
+		w.print("%s: these steps cannot be done:", p.App)
+		r = nil
+	case p.Rollout != nil && len(p.Steps) == 0:
+		w.print("%s: %s", p.App, display.RolloutLine(*p.Rollout))
+	case p.Rollout != nil:
+		w.print("%s: %s; this is left to do:", p.App, display.RolloutLine(*p.Rollout))
+	case p.Empty && len(p.Behind) > 0:
+		w.print("%s: nothing to do, but instances run older files:", p.App)
+	case p.Empty && strings.Contains(strings.Join(p.Lines, "\n"), api.KeepsDescription):
+		w.print("%s: nothing to do, but machines differ from the files:", p.App)
+	case p.Empty && len(p.ChangedSettings) > 0:
+		w.print("%s: no instance changes, but settings do:", p.App)
+	case p.Empty:
+		w.print("%s: nothing to do, the deployment is up to date", p.App)
+		return
+	case p.New:
+		w.print("%s: not deployed yet, these steps will be done:", p.App)
+	default:
+		kept := locale.Count(diag.English, p.Kept, "%d instance does not change", "%d instances do not change")
+		w.print("%s: the deployment differs from the files; %s, these steps will be done:", p.App, kept)
+	}
+	w.steps(p, r)
+}
+
+func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
+	p.Lines, p.Destroys = nil, 0 // the steps contain it
+	p.HostUses, p.Untrusted = nil, nil
+	if r != nil && r.Quick && p.Phases == 0 { // scripts read such a plan as one line
+		w.line(jsonLine{Plan: &p, Rehearsal: r})
+		return
+	}
+	w.line(jsonLine{Plan: &p})
+	if r != nil {
+		w.rehearsal(*r)
+	}
+}
+
+// steps prints the lines of a plan, with its rehearsal unless that is nil.
+func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
+	if r != nil {
+		if w.planLines(r.Visitor.Lines()); r.Quick {
+			r = nil
+		}
+	}
+	if r != nil && p.Phases == 0 {
+		w.rehearsal(*r)
+	}
+	w.planLines(p.Lines)
+	switch {
+	case p.Conflict != nil:
+		w.conflict(*p.Conflict)
+	case p.Phases > 0 && r != nil:
+		w.rehearsal(*r)
+	case p.Phases == 0 && r == nil && p.Destroys > 0:
+		w.print("  steps that stop something running: %d", p.Destroys)
+	}
+}
+
+// event prints a change.
+func (w *writer) event(e feed.Event) {
+	w.record.event(e)
+	if w.json {
+		w.line(jsonLine{Event: &e})
+		return
+	}
+	at := w.s.Styles().Paint(theme.Muted, e.Time.Local().Format("15:04:05.000"))
+	switch {
+	case e.What == feed.Progress:
+		w.say(e.Text)
+	case e.What == feed.Said && e.Machine != "" && e.Op == "":
+		w.probe(at, e)
+	case e.Path == "" && (e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
+		w.say(at + " " + w.of.Complete(e.Text))
+	case e.Path == "" || e.What == feed.Created || e.What == feed.Finished && e.Cause != "rejected":
+	case e.What == feed.Deleted:
+		w.print("%s %s is removed", at, e.Path)
+	case e.What == feed.Finished:
+		w.print("%s %s: rejected: %s", at, e.Path, e.Text)
+	default:
+		w.change(at, e)
+	}
+}
+
+// probe prints the event of a probe when it begins. Probes raise it again at each check.
+func (w *writer) probe(at string, e feed.Event) {
+	name, _, _ := strings.Cut(e.Text, ": ")
+	key := e.App + e.Machine + " " + name
+	last := w.raised[key]
+	if w.raised[key] = e.Time; e.Time.Sub(last) > time.Minute {
+		w.say(at + " " + e.Machine + " " + e.Text)
+	}
+}
+
+// change prints the new state of an instance. A failure is printed once, with the last output of the recipe. Of a
+// failed machine, each event is printed, such as the withdrawal of its exports.
+func (w *writer) change(at string, e feed.Event) {
+	fresh := e.Failure != nil && !w.told[e.Path].at.Equal(e.Failure.Time)
+	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
+		if e.Why == message.WhyRestarting {
+			w.say(at + " " + e.Path + " " + e.Cause)
+		}
+		return
+	}
+	if first := w.toldFor(e); fresh && first != "" {
+		if w.told[e.Path] = (failed{at: e.Failure.Time}); e.From == e.To {
+			return
+		}
+		if fresh, e.Cause = false, "for the same reason"; first != e.Path {
+			e.Cause += " as " + first
+		}
+	}
+	to := w.s.Styles().Paint(display.StateRole(e.To), e.To.Word())
+	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() { // a service between its tries
+		to = w.s.Styles().Paint(theme.StateProblem, "failed")
+	}
+	text := fmt.Sprintf("%s %s %s -> %s  %s", at, e.Path, e.From.Word(), to, e.Cause)
+	if e.From == e.To {
+		text = fmt.Sprintf("%s %s is still %s  %s", at, e.Path, to, e.Cause)
+	}
+	if fresh {
+		told := e.Failure.Message == e.Cause ||
+			display.NamesCause(e.Cause, e.Failure.Cause) && strings.Contains(e.Cause, e.Failure.Message)
+		if why := failureOf(e.Failure); !told && why != " ("+e.Cause+")" {
+			text += why
+		}
+		printed := ""
+		if w.output != nil {
+			printed = strings.TrimSuffix("\n"+display.LastOutput(w.of, e.Path, w.output(e.Path, e.Failure.Operation)),
+				"\n")
+		}
+		if c := e.Failure.Cause; c.File != "" {
+			printed += "\n" + causeLine(c)
+		}
+		// A retry often fails with the same output, but for its times and process numbers.
+		essence := digits.ReplaceAllString(printed, "")
+		if essence != w.told[e.Path].printed {
+			text += printed
+		}
+		w.told[e.Path] = failed{e.Failure.Time, essence}
+	}
+	w.print("%s", text)
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// toldFor returns the machine for which the reason of the failure of a machine was printed; "" if it is new. A machine
+// that gets another state without a failure makes its reasons new again.
+func (w *writer) toldFor(e feed.Event) string {
+	if e.Failure == nil && e.From != e.To {
+		maps.DeleteFunc(w.reasons, func(_, path string) bool { return path == e.Path })
+	}
+	if e.Failure == nil || !strings.HasSuffix(e.Failure.Operation, " machine") {
+		return ""
+	}
+	reason := withoutPath(e.Failure.Message, e.Path)
+	first := w.reasons[reason]
+	w.reasons[reason] = cmp.Or(first, e.Path)
+	return first
+}
+
+// tries matches the parts of a failure that differ between tries: their count, and the UUID of a request.
+var tries = regexp.MustCompile(`gave up after \d+ tr(y|ies): |[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+
+// withoutPath returns the reason in the text of a failure, for comparisons with that of another machine or try.
+func withoutPath(failure, path string) string {
+	return tries.ReplaceAllString(strings.ReplaceAll(failure, path, ""), "")
+}
+
+func failureOf(f *lifecycle.Failure) string {
+	text := " (" + f.String()
+	code, short := fmt.Sprintf("exit code %d", f.ExitCode), fmt.Sprintf("exit %d", f.ExitCode)
+	if f.ExitCode != 0 && !strings.Contains(f.Message, code) && !strings.Contains(f.Message, short) {
+		text += ", " + code
+	}
+	return text + ")"
+}
+
+// printed prints a line of a recipe's output.
+func (w *writer) printed(l api.LogLine) {
+	w.lock()
+	display.SaySkipped(w.s, l)
+	w.mu.Unlock()
+	if w.json {
+		w.line(jsonLine{Output: &l})
+		return
+	}
+	w.print("%s", display.LogLine(w.s, l))
+}
+
+// stuck prints the instances that are not started, with the reasons.
+func (w *writer) stuck(st api.Status) {
+	if w.json {
+		w.line(jsonLine{Stuck: &st})
+		return
+	}
+	w.lock()
+	defer w.mu.Unlock()
+	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool { return i.Started() && !i.UpdateFailed })
+	rest, text := list, ""
+	if st.Environment != "" {
+		text, rest = failedMachines(list)
+	}
+	last := ""
+	for _, i := range rest {
+		if display.NamesCause(i.Problem, i.Cause) { // its line says all, so the output ends with it
+			text += display.LastOutput(w.of, i.Path, i.Output)
+			i.Waits, i.Advice, i.Output = nil, nil, nil
+			last += display.NotStarted(w.of, i)
+			continue
+		}
+		i.Waits = briefly(i.Waits, list)
+		text += display.NotStarted(w.of, i)
+	}
+	_, _ = io.WriteString(w.s.Out, text+display.TroubleText(st, w.of, true)+last)
+}
+
+// failedMachines tells the failure that several machines share once. rest has neither them nor what is on them.
+func failedMachines(list []api.Instance) (text string, rest []api.Instance) {
+	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem, i.Path) }
+	sharing := map[string][]string{}
+	for _, i := range list {
+		if i.Machine && i.Problem != "" {
+			sharing[reason(i)] = append(sharing[reason(i)], i.Path)
+		}
+	}
+	told := "" // the last machine with a shared failure; parents come first
+	for _, i := range list {
+		switch paths := sharing[reason(i)]; {
+		case told != "" && strings.HasPrefix(i.Path, told+"/"):
+		case !i.Machine || len(paths) < 2:
+			rest = append(rest, i)
+		default:
+			if told = i.Path; told == paths[0] {
+				text += fmt.Sprintf("%s have failed: %s\n", api.Few(paths), i.Problem)
+			}
+		}
+	}
+	return text, rest
+}
+
+// briefly removes reasons that the list already gives for another instance.
+func briefly(reasons []string, list []api.Instance) []string {
+	var brief []string
+	below := -1 // depth of the reason whose subreasons are removed
+	for _, r := range reasons {
+		text := strings.TrimLeft(r, " ")
+		depth := len(r) - len(text)
+		if below >= 0 && depth > below {
+			continue
+		}
+		below = -1
+		if depth > 0 && slices.ContainsFunc(list, func(i api.Instance) bool { return strings.HasPrefix(text, i.Path+" ") }) {
+			below = depth
+		}
+		brief = append(brief, r)
+	}
+	return brief
+}
+
+// causeLine returns the line of a recipe that the output of a failure names.
+func causeLine(c lifecycle.Cause) string {
+	at := c.File
+	if c.Line > 0 {
+		at += fmt.Sprintf(":%d", c.Line)
+	}
+	return "  " + at + ": " + c.Output
+}

@@ -1,0 +1,220 @@
+package workbench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/external"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/environment/remote"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/server"
+	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/lab"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+// labs are the labs that a terminal opened. They must be closed when the terminal ends.
+type labs struct {
+	host     *reach.Host
+	domain   string // of the deployments; "" for one for each application
+	attached bool   // this process manages the deployments, not one in the background
+	standby  server.Standby
+
+	mu   sync.Mutex
+	open []*lab.Run
+}
+
+// prepare starts a manager while the user chooses a lab.
+func (l *labs) prepare() {
+	if own, err := l.host.Program(""); err == nil && !l.attached { // the lab reports an error
+		l.standby.Start(own)
+	}
+}
+
+// offer returns the kinds of labs on this host.
+func (l *labs) offer() []tui.Lab {
+	var all []tui.Lab
+	for _, k := range l.host.Labs() {
+		flags := []string{"--machines", string(k.Machines)}
+		if k.Recipes != cmp.Or(l.host.Platforms().Find(k.Machines).Recipes, platform.Simulated) {
+			flags = append(flags, "--recipes", k.Recipes)
+		}
+		open := l.opener(k.Machines, k.Recipes)
+		all = append(all, tui.Lab{Name: k.Name, Key: k.Key, Title: k.Title, Open: open, Flags: flags})
+	}
+	for i := range all {
+		if l.domain != "" {
+			all[i].Flags = append(all[i].Flags, "--domain", l.domain)
+		}
+	}
+	return all
+}
+
+// environment returns the lab on the hosts of an environment.
+func (l *labs) environment(name string) tui.Lab {
+	e := tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: time.Minute}
+	e.File = config.Path(config.Environments, name)
+	e.Open = func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+		return l.connect(ctx, deployment.In(dir, name), api.ManagerRequest{Keep: true}, progress)
+	}
+	return e
+}
+
+func (l *labs) opener(
+	machines platform.Kind, recipes string,
+) func(context.Context, string, func(string)) (live.Lab, error) {
+	return func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+		choices := api.Choices{Domain: l.domain, Machines: machines, Recipes: recipes}
+		return l.connect(ctx, dir, api.ManagerRequest{Choices: choices}, progress)
+	}
+}
+
+// connect opens the deployment of an application, and keeps it until the terminal ends.
+func (l *labs) connect(ctx context.Context, reference string, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
+	self, err := os.Executable()
+	if err != nil {
+		return nil, fmt.Errorf("find the program for shells: %w", err)
+	}
+	opening, opened := context.WithCancel(ctx)
+	defer opened()
+	far := remote.Options{Quiet: true, Progress: func(text string) {
+		if progress != nil && opening.Err() == nil { // later, the terminal shows what the gateway reports
+			progress(text)
+		}
+	}}
+	here := func(g *server.Gateway) { g.Waiting, g.Folder, q.Attached = l.standby.Take(), true, l.attached }
+	d, disconnect, err := l.host.Connect(reference, far, here)
+	if err != nil {
+		return nil, err
+	}
+	in := lab.Deployment{
+		Client: d.Client, Disconnect: disconnect, Manager: q, Shell: []string{self, "shell", "--site", reference},
+		OverSSH: d.Remote != nil,
+	}
+	if dir, name := deployment.SplitReference(reference); name != "" {
+		in.Changes = changesIn(dir, name)
+	}
+	in.Build = func(ctx context.Context, progress func(string)) error {
+		if reason := scaffold.Outdated(ctx, d.Source, os.LookupEnv); reason != "" {
+			return errors.New(reason + "; ^K I updates the model")
+		}
+		if reason := edit.Outdated(ctx, d.Source); reason != "" {
+			return errors.New(reason)
+		}
+		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices, Progress: progress}.RunSaved(ctx)
+	}
+	in.Push = func(ctx context.Context, progress func(string)) error {
+		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Progress: progress}.Push(ctx)
+	}
+	in.ShareKeys = func(ctx context.Context, missing []string) error {
+		_, err := imaging.ShareSealingKeys(ctx, d.Client, missing)
+		return err
+	}
+	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
+		return l.connect(ctx, reference, q, progress)
+	}
+	run, err := lab.Open(ctx, in, progress)
+	if err != nil {
+		return nil, err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open = append(l.open, run)
+	return run, nil
+}
+
+func readStatus(ctx context.Context, h *reach.Host, f deployment.Record) (api.Status, error) {
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	d, err := h.ConnectTo(ctx, f)
+	if err != nil {
+		return api.Status{}, err
+	}
+	return d.Status(ctx)
+}
+
+// deployments returns the deployments of a folder whose state is on this host. Only a lab with a running manager can be
+// attached to, because starting a manager may change machines.
+func (l *labs) deployments(ctx context.Context, dir string) (list []tui.Deployment) {
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return nil
+	}
+	for _, name := range slices.Concat([]string{""}, environment.List(dir), withoutFile(l.host, root, dir)) {
+		f, err := l.host.At(root).Find(deployment.In(dir, name))
+		if err != nil {
+			continue
+		}
+		within, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
+		st, err := readStatus(within, l.host, f)
+		cancel()
+		switch {
+		case err == nil && !slices.ContainsFunc(st.Instances, isDeployed):
+		case name != "":
+			list = append(list, tui.Deployment{Lab: l.environment(name)})
+		default:
+			list = append(list, l.local(f, err == nil && st.Running && st.Version != ""))
+		}
+	}
+	return list
+}
+
+// labOf returns the kind of lab that a deployment of this host is.
+func (l *labs) labOf(f deployment.Record) tui.Lab {
+	found := -1
+	for i, k := range l.host.Labs() {
+		if k.Machines == f.Machines && (found < 0 || k.Recipes == f.Recipes) {
+			found = i
+		}
+	}
+	return l.offer()[max(found, 0)]
+}
+
+// local returns a deployment of this host as a lab.
+func (l *labs) local(f deployment.Record, managed bool) tui.Deployment {
+	d := tui.Deployment{Lab: l.labOf(f)}
+	if managed {
+		d.Attach = func(ctx context.Context) (live.Lab, error) {
+			return l.connect(ctx, f.Reference(), api.ManagerRequest{Keep: true, Known: true}, nil)
+		}
+	}
+	return d
+}
+
+// leave closes the labs that are still open. Their machines keep running until roboconf down.
+func (l *labs) leave(ctx context.Context) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var err error
+	for _, run := range l.open {
+		err = errors.Join(err, run.Leave()(ctx, func(string) {}))
+		run.Wait()
+	}
+	return err
+}
+
+// changesIn returns what reads the changes that an environment makes in the model. The plan reports errors.
+func changesIn(dir, name string) func() lab.Change {
+	return func() lab.Change {
+		changes, _ := environment.ReadChanges(dir, name)
+		return func(app *model.Application) *model.Application {
+			with, _, _ := external.Apply(changes.WithRollout(app), changes.Exports, changes.Bindings)
+			return cmp.Or(with, app)
+		}
+	}
+}

@@ -1,0 +1,258 @@
+package workbench
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
+	"github.com/roboconf/workbench/course"
+	"github.com/roboconf/workbench/tui"
+)
+
+// LearnCommand returns roboconf learn.
+func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	plain := false
+	cmd := &cobra.Command{
+		Use:   "learn [FILE|DIR] [EXERCISE]",
+		Short: "Learn with interactive exercises",
+		Long: "Opens an exercise in the workbench. Its text is next to the editor, and shows while you type what is left to do.\n" +
+			"Without the number or name of an exercise, shows the list. It works offline, and your progress is saved.\n" +
+			"You can also write exercises and share them as one file: see docs/learn.md.",
+		Example: "  roboconf learn\n  roboconf learn 3\n  roboconf learn workshop.exercises 1",
+		Args:    cobra.MaximumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, err := chosenCourse(args)
+			if err != nil {
+				return err
+			}
+			return show(cmd.Context(), s, h, tui.Config{Course: c}, "", plain)
+		},
+	}
+	AddPlain(cmd, &plain)
+	cmd.AddCommand(learnList(s), learnCheck(s), learnPack(s), learnUnpack(s))
+	return cmd
+}
+
+// ownCourse returns the built-in course, with the saved work of the user.
+func ownCourse() *tui.Course { return withSavedWork(course.Own()) }
+
+// withSavedWork adds the saved work of the user to a course.
+func withSavedWork(c *course.Course) *tui.Course {
+	desk, none := deskOf(c)
+	on := func(do func(*course.Exercise) (string, error)) func(*course.Exercise) (string, error) {
+		return func(e *course.Exercise) (string, error) {
+			if none != nil {
+				return "", none
+			}
+			return do(e)
+		}
+	}
+	own := &tui.Course{Course: c, Open: on(desk.Open), Reset: on(desk.Reset), Back: on(desk.Back), Solved: map[string]bool{}}
+	if none == nil {
+		own.Solve = desk.Solve
+		for _, e := range c.Exercises {
+			own.Solved[e.Name] = desk.Solved(e)
+		}
+	}
+	return own
+}
+
+// deskOf returns the folder where the user's work on a course is saved.
+func deskOf(c *course.Course) (course.Desk, error) {
+	home, err := userconfig.DataHome(os.Getenv)
+	if err != nil {
+		return course.Desk{}, err
+	}
+	return course.Desk{Root: filepath.Join(home, "exercises", cmp.Or(c.Name, "own"))}, nil
+}
+
+// chosenCourse parses the arguments of learn: a course, an exercise, or both.
+func chosenCourse(args []string) (*tui.Course, error) {
+	c := ownCourse()
+	if len(args) > 0 && c.Find(args[0]) < 0 {
+		theirs, err := openCourse(args[0])
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("%s is neither an exercise nor a file with exercises; see roboconf learn list", args[0])
+		}
+		if err != nil {
+			return nil, err
+		}
+		c, args = withSavedWork(theirs), args[1:]
+	}
+	if c.Choose = len(args) == 0; c.Choose {
+		return c, nil
+	}
+	if c.Begin = c.Find(args[0]) + 1; c.Begin == 0 || len(args) > 1 {
+		return nil, fmt.Errorf("there is no exercise %s; see roboconf learn list", args[len(args)-1])
+	}
+	return c, nil
+}
+
+// openCourse reads a course from a file or a folder.
+func openCourse(path string) (*course.Course, error) {
+	c, err := course.Open(path)
+	if err != nil {
+		return nil, fmt.Errorf("read the exercises of %s: %w", path, err)
+	}
+	return c, nil
+}
+
+func learnList(s cli.Streams) *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:     "list [FILE|DIR]",
+		Short:   "List the exercises and show which are solved",
+		Example: "  roboconf learn list\n  roboconf learn list --lang fr workshop.exercises",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			c := course.Own()
+			if len(args) > 0 {
+				var err error
+				if c, err = openCourse(args[0]); err != nil {
+					return err
+				}
+			}
+			return listCourse(s, c, format)
+		},
+	}
+	cli.FormatFlag(cmd, &format, "text or json (one line per exercise)", "text", "json")
+	return cmd
+}
+
+// listed is an exercise in the output of learn list.
+type listed struct {
+	Number int    `json:"number"`
+	Name   string `json:"name"`
+	Title  string `json:"title"`
+	Solved bool   `json:"solved"`
+}
+
+func listCourse(s cli.Streams, c *course.Course, format string) error {
+	kept := withSavedWork(c).Solved
+	var rows [][]string
+	for i, e := range c.Exercises {
+		l := listed{i + 1, e.Name, e.In(s.Language()).Title, kept[e.Name]}
+		if format == "json" {
+			if err := cli.WriteJSON(s.Out, l, ""); err != nil {
+				return err
+			}
+			continue
+		}
+		solved := ""
+		if l.Solved {
+			solved = "solved"
+		}
+		rows = append(rows, []string{fmt.Sprint(l.Number), l.Name, solved, l.Title})
+	}
+	return s.Styles().Table(s.Out, nil, rows, nil)
+}
+
+func learnCheck(s cli.Streams) *cobra.Command {
+	return &cobra.Command{
+		Use:   "check DIR|FILE...",
+		Short: "Check exercises for problems",
+		Long: "Reads the exercises and tries each one: the start must not be solved, the solution must be.\n" +
+			"Exit code: 0 all exercises work, 1 problems found, 2 the exercises could not be read.",
+		Example: "  roboconf learn check workshop",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			failed := false
+			for _, path := range args {
+				c, err := proven(path)
+				if err != nil {
+					fmt.Fprintln(s.Out, err)
+					failed = true
+					continue
+				}
+				s.Say("%s: %s, no problems", path, howMany(c))
+			}
+			if failed {
+				return cli.ErrProblems
+			}
+			return nil
+		},
+	}
+}
+
+// proven reads a course and checks each exercise with its solution.
+func proven(path string) (*course.Course, error) {
+	c, err := course.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range c.Exercises {
+		err = errors.Join(err, e.Prove())
+	}
+	return c, err
+}
+
+func howMany(c *course.Course) string {
+	if len(c.Exercises) == 1 {
+		return "1 exercise"
+	}
+	return fmt.Sprintf("%d exercises", len(c.Exercises))
+}
+
+func learnPack(s cli.Streams) *cobra.Command {
+	var out string
+	cmd := &cobra.Command{
+		Use:     "pack DIR",
+		Short:   "Pack exercises into one file",
+		Long:    "Checks the exercises of a folder, then packs them into one file. Open it with roboconf learn FILE.",
+		Example: "  roboconf learn pack workshop\n  roboconf learn workshop.exercises",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error {
+			if err := appdir.CheckFolder(args[0]); err != nil {
+				return err
+			}
+			c, err := proven(args[0])
+			if err != nil {
+				return fmt.Errorf("pack %s: fix these problems first:\n%w", args[0], err)
+			}
+			if out == "" {
+				out = c.Name + course.Extension
+			}
+			if err := cli.WriteWhole(out, func(w io.Writer) error { return course.Pack(w, os.DirFS(args[0])) }); err != nil {
+				return fmt.Errorf("pack %s: %w", args[0], err)
+			}
+			s.Say("created %s with %s; open it with: roboconf learn %[1]s", out, howMany(c))
+			return nil
+		},
+	}
+	cmd.Flags().StringVarP(&out, "output", "o", "", "output file (default DIR"+course.Extension+" in the current folder)")
+	return cmd
+}
+
+func learnUnpack(s cli.Streams) *cobra.Command {
+	return &cobra.Command{
+		Use:     "unpack FILE DIR",
+		Short:   "Unpack exercises into a folder, to edit them",
+		Example: "  roboconf learn unpack workshop.exercises mine",
+		Args:    cobra.ExactArgs(2),
+		RunE: func(_ *cobra.Command, args []string) error {
+			packed, err := os.ReadFile(args[0])
+			if err != nil {
+				return err
+			}
+			files, err := course.Unpack(packed)
+			if err != nil {
+				return fmt.Errorf("unpack %s: %w", args[0], err)
+			}
+			if err := course.Lay(args[1], files); err != nil {
+				return err
+			}
+			s.Say("created %s; check it with: roboconf learn check %[1]s", args[1])
+			return nil
+		},
+	}
+}

@@ -1,0 +1,151 @@
+// Package workbench opens the terminal, and gives it labs, environments and exercises.
+package workbench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/clipboard"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/doctor"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/envs"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
+	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment/setup"
+	"github.com/roboconf/workbench/samples"
+	"github.com/roboconf/workbench/tui"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+// Open opens the terminal on a folder, or on the welcome screen. traced is a trace file to show; "" for
+// none.
+func Open(ctx context.Context, s cli.Streams, h *reach.Host, args []string, traced, domain string, plain bool) error {
+	cfg := tui.Config{LoadCourse: ownCourse}
+	go cell.Prepare()
+	if traced != "" {
+		if len(args) == 0 {
+			return fmt.Errorf("show %s: also give the folder of its application", traced)
+		}
+		record, err := tui.ReadRecord(traced)
+		if err != nil {
+			return err
+		}
+		cfg.Record = &record
+	}
+	if dir := appdir.Of(args); traced == "" && projects.LacksModel(dir) != "" && !hasApplications(dir) {
+		cfg.Projects = projects.ForTerminal(s, dir)
+		return show(ctx, s, h, cfg, domain, plain)
+	}
+	if model := appdir.Current(); len(args) == 0 && workspace.RootOf(model) != "" {
+		args = []string{model}
+	}
+	if len(args) == 0 && appdir.HasProcfile(".") && !appdir.IsApplication(".") {
+		args = []string{"."} // the list of applications would not have it
+	}
+	if len(args) > 0 {
+		if err := appdir.CheckFolder(args[0]); err != nil {
+			return err
+		}
+		if err := openAll(&cfg, args[0]); err != nil {
+			return err
+		}
+	}
+	return show(ctx, s, h, cfg, domain, plain)
+}
+
+// OpenRecord opens the terminal on a folder, with a trace in its timeline.
+func OpenRecord(ctx context.Context, s cli.Streams, h *reach.Host, dir string, record *tui.Record, plain bool) error {
+	cfg := tui.Config{LoadCourse: ownCourse, Record: record}
+	if err := openAll(&cfg, dir); err != nil {
+		return err
+	}
+	return show(ctx, s, h, cfg, "", plain)
+}
+
+// show opens the terminal, or the plain mode with --plain or a dumb terminal.
+func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, domain string, plain bool) error {
+	root, _ := deployment.Root(os.Getenv) // without one, no session is kept
+	own, open := userconfig.New(os.Getenv, root), &labs{host: h, domain: domain}
+	cfg.Samples, cfg.Version, cfg.Language = offered(), h.Version, s.Language()
+	cfg.Seed, cfg.Getenv, cfg.Now = 1, os.Getenv, time.Now
+	cfg.Copy, cfg.ReadLimits = clipboard.Copy, appfiles.ReadLimits
+	cfg.CreateEmpty = func(dir string) error { return projects.CreationError(s, dir, scaffold.Empty(dir)) }
+	cfg.Create = func(dir string) error {
+		if appdir.HasProcfile(dir) {
+			return cfg.CreateEmpty(dir)
+		}
+		return projects.CreationError(s, dir, scaffold.WithParents(dir))
+	}
+	cfg.Projects, cfg.Remember = cmp.Or(cfg.Projects, projects.ForTerminal(s, "")), own.Remember
+	cfg.Recent = func() []tui.Recent { return recent(ctx, h, own, root) }
+	cfg.PrepareLab, cfg.Environment, cfg.Deployments = open.prepare, open.environment, open.deployments
+	cfg.Labs, cfg.Browse = open.offer(), cli.Browse
+	cfg.Preflight = func(ctx context.Context, dir string) (live.Preflight, error) { return preflight(ctx, h, dir) }
+	cfg.Setup = func(dir string) setup.Application { return envs.SetupOf(h, dir, cfg.Language) }
+	cfg.Settings, cfg.SavePreference = own.Settings(), own.Set
+	cfg.Health = func(ctx context.Context) []api.Requirement {
+		return doctor.Check(ctx, doctor.Local(s.Out, reach.AgentWord))
+	}
+	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.LoadSession, own.SaveSession, own.Autosave()
+	terminal := cli.IsTerminal(s.In) && cli.IsTerminal(s.Out)
+	if plain || terminal && os.Getenv("TERM") == "dumb" {
+		err := tui.Speak(ctx, cfg, s.In, s.Out, cli.IsTerminal(s.In))
+		return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
+	}
+	if !terminal {
+		return errors.New("open the workbench: this is not a terminal; use --plain, or see roboconf help")
+	}
+	cfg.WaitForSettings, cfg.Tour = own.Watch(ctx), own.Tour()
+	err := tui.Show(ctx, cfg, s.In, s.Out)
+	return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
+}
+
+// openAll opens an application, or all applications in a folder that only contains applications.
+func openAll(cfg *tui.Config, dir string) error {
+	dirs, err := workspace.Discover(dir)
+	if err != nil || len(dirs) == 0 {
+		dirs = []string{dir} // an empty folder can become an application
+	}
+	if cfg.Group, err = workspace.OpenGroup(dirs...); err != nil {
+		return fmt.Errorf("open %s: %w", dir, err)
+	}
+	cfg.Workspace = cfg.Group.Workspaces()[0]
+	return nil
+}
+
+// hasApplications reports whether there are applications below a folder.
+func hasApplications(dir string) bool {
+	found, _ := workspace.Discover(dir) // a folder that cannot be read has none
+	return len(found) > 0
+}
+
+// offered returns the samples for the welcome screen.
+func offered() []tui.Sample {
+	var list []tui.Sample
+	for _, s := range samples.All() {
+		list = append(list, tui.Sample{
+			Name: s.Name, Title: s.Title,
+			Open: func() (string, error) { return userconfig.Sample(s, os.Getenv) },
+		})
+	}
+	return list
+}
+
+// AddPlain adds the flag --plain.
+func AddPlain(cmd *cobra.Command, plain *bool) {
+	cmd.Flags().BoolVar(plain, "plain", false, "read commands and print plain lines: no colours, no borders, no animation")
+}
