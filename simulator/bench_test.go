@@ -8,7 +8,6 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/roboconf/workbench/internal/heap"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -58,7 +57,6 @@ func BenchmarkFleet(b *testing.B) {
 			b.ReportAllocs()
 			events, seconds, used := 0, 0.0, uint64(0)
 			for b.Loop() {
-				heap.Expect(Memory(app))
 				w := New(app, Options{Seed: 1})
 				w.Do(manager.DeployAndStart{})
 				if !w.Settle(settleTimeout) {

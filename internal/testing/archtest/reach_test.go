@@ -175,7 +175,6 @@ var mayReach = []importRule{
 	{"internal/sys/freeport", leaf, ""},
 	{"internal/gitfiles", "it lists files for models, builds and watchers", "model/source model/textfile"},
 	{"internal/testing/golden", leaf, ""},
-	{"internal/heap", leaf, ""},
 	{"internal/i18n", "every program with texts for users imports it", "model/source model/diag"},
 	{"internal/codec/javaprops", leaf, ""},
 	{"internal/codec/jsoncodec", leaf, ""},

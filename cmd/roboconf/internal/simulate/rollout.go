@@ -13,14 +13,12 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/heap"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
-	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/rehearsal"
 )
 
@@ -90,7 +88,6 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	}
 	settings.Seed, settings.Recipes = o.seed, managerd.RecipesOf(old)
 	want := plan.Want{App: next.App, Recipes: managerd.RecipesOf(next), Start: true, Resume: true, AtOnce: o.atOnce}
-	heap.Expect(simulator.Memory(next.App))
 	begun := time.Now()
 	settings.Abandon = func() bool { return o.budget > 0 && time.Since(begun) > o.budget+overtime }
 	result, err := cli.Interruptible(ctx, func() up.SimulatedRollout {

@@ -15,7 +15,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/heap"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -90,7 +89,6 @@ func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir s
 	if o.flapping {
 		return o.findFlapping(ctx, s, app, settings, dir)
 	}
-	heap.Expect(simulator.Memory(app))
 	report, err := cli.Interruptible(ctx, func() *simulator.Report { return simulator.Run(app, settings) })
 	if err != nil {
 		return err
