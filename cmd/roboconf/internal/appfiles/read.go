@@ -14,7 +14,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/readahead"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
@@ -79,8 +78,7 @@ func RunnableWarning(
 		return nil, simulator.Options{}, err
 	}
 	project := workspace.ProjectOf(dir)
-	files := readahead.Open(project)
-	defer files.Close()
+	files := os.DirFS(project)
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) || !result.HasGraph {
 		return nil, simulator.Options{}, cmp.Or(onlyProcfile(dir), fmt.Errorf(

@@ -13,7 +13,6 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/refactor"
-	"github.com/roboconf/workbench/internal/readahead"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
@@ -68,16 +67,9 @@ func New(ctx context.Context, dirs []string, o load.Options) (*Checker, error) {
 
 // Check checks all folders, and reuses the results of unchanged files.
 func (g *Checker) Check() []Result {
-	files := make([]*readahead.FS, len(g.folders))
-	g.each(func(i int, f *folder) {
-		files[i] = readahead.Open(f.dir)
-		f.result = load.Dir(files[i], check.Loading(f.fsys, g.loading), f.result)
-	})
+	g.each(func(_ int, f *folder) { f.result = load.Dir(f.fsys, check.Loading(f.fsys, g.loading), f.result) })
 	all := make([]Result, len(g.folders))
-	g.each(func(i int, f *folder) {
-		defer files[i].Close()
-		all[i] = g.checkFolder(f, files[i])
-	})
+	g.each(func(i int, f *folder) { all[i] = g.checkFolder(f, f.fsys) })
 	return all
 }
 
