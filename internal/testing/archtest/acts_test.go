@@ -70,7 +70,7 @@ var wiring = []string{
 
 // inProcess are the files of commands that may call more, with the reason.
 var inProcess = map[string]string{
-	"cmd/roboconf/up_story.go": "a scenario needs the manager in its own process",
+	"cmd/roboconf/internal/up/story.go": "a scenario needs the manager in its own process",
 }
 
 // The packages that send requests.
@@ -101,7 +101,8 @@ type program struct {
 func loadProgram(t *testing.T) *program {
 	p := &program{t, exportsOf(t, "./"+commandsPackage), map[string]checked{}, map[string][]types.Object{}}
 	for _, one := range ours(t) {
-		if one.Name == clientPackage || slices.Contains(one.Imports, module+"/"+clientPackage) && !isForTests(one) {
+		sends := hasCommands(one.Name) || slices.Contains(one.Imports, module+"/"+clientPackage)
+		if one.Name == clientPackage || sends && !isForTests(one) {
 			p.packages[one.Name] = p.check(one)
 		}
 	}
@@ -124,6 +125,8 @@ func loadProgram(t *testing.T) *program {
 	}
 	return p
 }
+
+func hasCommands(name string) bool { return strings.HasPrefix(name+"/", commandsPackage+"/") }
 
 func isForTests(p pkg) bool { return slices.Contains(p.Imports, "testing") }
 
@@ -196,11 +199,12 @@ func (p *program) acts() map[string][]string {
 		}
 		acts[name] = p.routes(from)
 	}
-	c := p.packages[commandsPackage]
-	for _, f := range c.files {
-		file := strings.TrimSuffix(filepath.Base(positions.File(f.Pos()).Name()), ".go")
-		for _, decl := range f.Decls {
-			c.eachCommand(decl, func(name string, run ast.Node) { add(file+": "+name, c.usedIn(run)) })
+	for _, c := range p.packages {
+		for _, f := range c.files {
+			file := strings.TrimSuffix(filepath.Base(positions.File(f.Pos()).Name()), ".go")
+			for _, decl := range f.Decls {
+				c.eachCommand(decl, func(name string, run ast.Node) { add(file+": "+name, c.usedIn(run)) })
+			}
 		}
 	}
 	live, err := p.exports.Import(module + "/tui/live")
@@ -309,8 +313,10 @@ func TestFreshActsAreRoutes(t *testing.T) {
 // checkWiring fails the test if a client acts on a deployment without a route.
 func (p *program) checkWiring() {
 	called := map[string]bool{}
-	for _, name := range []string{commandsPackage, labPackage} {
-		c := p.packages[name]
+	for name, c := range p.packages {
+		if !hasCommands(name) && name != labPackage {
+			continue
+		}
 		for _, f := range c.files {
 			file := name + "/" + filepath.Base(positions.File(f.Pos()).Name())
 			for _, o := range c.usedIn(f) {
