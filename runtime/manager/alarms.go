@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
@@ -44,7 +45,7 @@ type outbox struct {
 
 	last    time.Time     // the end of the last attempt
 	pause   time.Duration // after it
-	failure string        // its error
+	failure i18n.Text     // its error
 }
 
 // alarmed passes an alarm on to the channels and to the rules.
@@ -56,7 +57,7 @@ func (m *Manager) alarmed(e Alarm) {
 	m.touch(a)
 	if !e.unsent {
 		for k := range a.auto.outboxes {
-			a.auto.outboxes[k].add(e.Text)
+			a.auto.outboxes[k].add(e.Text.String())
 		}
 		m.notify(a)
 	}
@@ -66,10 +67,10 @@ func (m *Manager) alarmed(e Alarm) {
 }
 
 // raiseWith is raise for events that have a text. path is "" for those of no instance.
-func (m *Manager) raiseWith(a *app, path, event, info, value string) {
+func (m *Manager) raiseWith(a *app, path, event string, info i18n.Text, value string) {
 	if slices.Contains(a.auto.files().platform, event) {
 		m.occur(a, reaction.Occurrence{
-			Event: event, Instance: path, Machine: a.machineOf(path), Info: info, Value: value, At: m.now,
+			Event: event, Instance: path, Machine: a.machineOf(path), Info: info.String(), Value: value, At: m.now,
 		})
 	}
 }
@@ -135,7 +136,7 @@ func (m *Manager) notified(a *app, ev OutsideDone) {
 			o.pause = 0
 		}
 		known := o.failure != ""
-		o.sending, o.failure = false, oneLine(ev.Error)
+		o.sending, o.failure = false, shortened(ev.Error)
 		o.last, o.pause = m.now, min(max(2*o.pause, firstPause), longestPause)
 		if o.attempts++; ev.Error == "" || ev.Partial || o.attempts >= maxDeliveries {
 			o.id, o.message = "", nil
@@ -156,10 +157,10 @@ func (m *Manager) channelsWork(a *app) {
 	m.notify(a)
 }
 
-func (o *outbox) alarm() string { return "an alarm was not delivered: " + o.failure }
+func (o *outbox) alarm() i18n.Text { return i18n.Textf("an alarm was not delivered: %s", o.failure) }
 
 // lastingAlarms returns the alarms about probes, commands and deliveries whose cause lasts.
-func (x *automation) lastingAlarms(probes []ProbeStatus) (list []string) {
+func (x *automation) lastingAlarms(probes []ProbeStatus) (list []i18n.Text) {
 	for _, p := range probes {
 		if p.Alarm {
 			list = append(list, probeAlarm(p))
@@ -171,7 +172,7 @@ func (x *automation) lastingAlarms(probes []ProbeStatus) (list []string) {
 		}
 	}
 	for k := range x.outboxes {
-		if o := &x.outboxes[k]; o.failure != "" && !slices.Contains(list, o.alarm()) {
+		if o := &x.outboxes[k]; o.failure != "" && !slices.Contains(i18n.Strings(list), o.alarm().String()) {
 			list = append(list, o.alarm())
 		}
 	}
@@ -184,4 +185,13 @@ func oneLine(text string) string {
 		text = strings.ToValidUTF8(text[:maxReason], "") + "..."
 	}
 	return strings.Join(strings.Fields(text), " ")
+}
+
+// shortened is oneLine for a value. A text that must be cut stays in English.
+func shortened(text i18n.Text) i18n.Text {
+	line := oneLine(text.String())
+	if text = text.MapRaw(oneLine); text.String() != line {
+		return i18n.Raw(line)
+	}
+	return text
 }

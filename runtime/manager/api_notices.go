@@ -3,6 +3,7 @@ package manager
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -121,11 +122,13 @@ type (
 	RuleRan struct {
 		ID, App, Rule, Event, Instance string
 		Observed                       bool
+		Cause                          i18n.Text // Event for users; a sentence for a rule that scales
 	}
 	// Alarm is an effect: a rule, a job or a probe does not do its work, and a user should look at it. It comes once
 	// for each cause.
 	Alarm struct {
-		App, Text string
+		App  string
+		Text i18n.Text
 
 		instance  string // that it is about; "" for none
 		eventless bool   // it raises no rule.Alarm, because that could cause it again
@@ -145,8 +148,9 @@ type (
 		By               string // the rule, the job, the calling command or the user
 		Started          time.Time
 		Took             time.Duration
-		Error            string // "" if it succeeded
-		Skipped          bool   // it did not begin, for the reason in Error
+		Error            i18n.Text // "" if it succeeded
+		Cancelled        bool      // a user has ended it
+		Skipped          bool      // it did not begin, for the reason in Error
 		Lines            []Outcome
 	}
 	// Requested is an effect: a command requested an operation, which was accepted.
@@ -164,7 +168,8 @@ type (
 	}
 	// OutsideDone is an event: the result of an Outside or of a Notify.
 	OutsideDone struct {
-		App, ID, Error string
-		Partial        bool // some recipients got the message in spite of the error
+		App, ID string
+		Error   i18n.Text
+		Partial bool // some recipients got the message in spite of the error
 	}
 )

@@ -2,13 +2,13 @@ package manager
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/job"
@@ -177,7 +177,7 @@ func (m *Manager) changeScripts(a *app, list []model.Script) error {
 		id, is := job.IDOf(s.Name)
 		same := func(j job.Job) bool { return j.ID == id }
 		if is && slices.ContainsFunc(a.auto.files().jobs, same) && !slices.ContainsFunc(valid, same) {
-			return fmt.Errorf("change the job %s: %s lacks a name, a command or a valid time; the job stays as it is", id, s.Name)
+			return i18n.Errorf("change the job %s: %s lacks a name, a command or a valid time; the job stays as it is", id, s.Name)
 		}
 	}
 	m.setScripts(a, list)
@@ -195,7 +195,7 @@ func (m *Manager) setScripts(a *app, list []model.Script) {
 			delete(a.auto.rules.Accepted, name)
 			delete(a.auto.rules.Growth, name)
 			delete(a.auto.rules.Scaling, name)
-			m.do(Alarm{App: a.name, Text: fmt.Sprintf("rule %s was rewritten and only observes (roboconf do accept rules %s)", name, name)})
+			m.do(Alarm{App: a.name, Text: i18n.Textf("rule %s was rewritten and only observes (roboconf do accept rules %s)", name, name)})
 		}
 	}
 	a.auto.forgetRemoved()
@@ -228,8 +228,8 @@ func (m *Manager) steer(a *app, op SetRule) error {
 	}
 	for _, name := range names {
 		if a.auto.files().rule(name) == nil {
-			has := cmp.Or(strings.Join(all, ", "), "none")
-			return fmt.Errorf("%s rule %s: %s has no such rule; it has %s", op.Do, name, a.name, has)
+			has := listOrNone(all)
+			return i18n.Errorf("%s rule %s: %s has no such rule; it has %s", op.Do, name, a.name, has)
 		}
 	}
 	switch rules := &a.auto.rules; op.Do {
@@ -254,7 +254,7 @@ func (m *Manager) steer(a *app, op SetRule) error {
 			asked = rules.Answer(name) || asked
 		}
 		if !asked {
-			return fmt.Errorf("continue rule %s: it asks nothing", op.Name)
+			return i18n.Errorf("continue rule %s: it asks nothing", op.Name)
 		}
 	}
 	m.touch(a)
@@ -341,7 +341,10 @@ func (m *Manager) launch(a *app, fired []reaction.Firing) {
 			continue
 		}
 		id := m.asking.next()
-		m.do(RuleRan{ID: id, App: a.name, Rule: f.Rule.Name.Text, Event: last.Event, Instance: last.Instance, Observed: f.Observed})
+		m.do(RuleRan{
+			ID: id, App: a.name, Rule: f.Rule.Name.Text, Event: last.Event, Instance: last.Instance, Observed: f.Observed,
+			Cause: cmp.Or(f.Resize.Reason, i18n.Raw(last.Event)),
+		})
 		if f.Observed {
 			continue
 		}

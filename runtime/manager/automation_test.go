@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
@@ -55,7 +56,7 @@ func (d *tester) ended() string {
 				}
 			}
 			if e.Error != "" {
-				text += ": " + e.Error
+				text += i18n.Textf(": %s", e.Error)
 			}
 			list = append(list, text)
 		case manager.RuleRan:

@@ -1,10 +1,10 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 	"github.com/roboconf/workbench/runtime/manager/schedule"
 )
@@ -15,9 +15,10 @@ func (m *Manager) Automation(name string) Automation {
 	if a == nil {
 		return Automation{}
 	}
-	view := Automation{Scripts: a.auto.scripts, Frozen: a.auto.rules.Frozen, Limits: m.limits, Alarms: a.auto.rules.Alarms(world{m, a})}
+	view := Automation{Scripts: a.auto.scripts, Frozen: a.auto.rules.Frozen, Limits: m.limits}
 	view.Probes = a.probeStatuses(m.now)
-	view.Alarms = append(view.Alarms, a.auto.lastingAlarms(view.Probes)...)
+	view.AlarmTexts = append(a.auto.rules.Alarms(world{m, a}), a.auto.lastingAlarms(view.Probes)...)
+	view.Alarms, view.Unrepaired = i18n.Strings(view.AlarmTexts), a.auto.rules.SickAlarms(world{m, a})
 	rules := a.auto.files().rules
 	for i := range rules {
 		view.Rules = append(view.Rules, a.ruleStatus(&rules[i], m.now, world{m, a}))
@@ -56,9 +57,9 @@ func (a *app) ruleStatus(r *reaction.Rule, now time.Time, w world) RuleStatus {
 		}
 		if rec.Asks != "" {
 			if s.Asks == nil {
-				s.Asks = map[string]string{}
+				s.Asks, s.AskTexts = map[string]string{}, map[string]i18n.Text{}
 			}
-			s.Asks[of] = rec.Asks
+			s.Asks[of], s.AskTexts[of] = rec.Asks.String(), rec.Asks
 		}
 		if rec.Last.After(s.Last) {
 			s.Last, s.Observed = rec.Last, !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
@@ -68,39 +69,36 @@ func (a *app) ruleStatus(r *reaction.Rule, now time.Time, w world) RuleStatus {
 		}
 	}
 	if hold := a.auto.rules.Holds(r, instance, now, w); !s.Event.IsZero() || hold.Until.IsZero() || hold.Until.Equal(a.auto.rules.Push.Until) {
-		s.Hold, s.Until = hold.Reason, hold.Until
+		s.HoldText, s.Until = hold.Reason, hold.Until
 	}
 	if r.Scale != nil {
 		w.scaleStatus(r, &s)
 	}
 	if stopped := a.auto.rules.Growth[s.Name].Stopped; stopped != "" {
-		s.Asks = map[string]string{"": stopped}
+		s.Asks, s.AskTexts = map[string]string{"": stopped.String()}, map[string]i18n.Text{"": stopped}
 	}
+	s.Hold = s.HoldText.String()
 	return s
 }
 
 // Words describes the reaction of a rule.
-func (e RuleRan) Words() string {
-	of := ""
+func (e RuleRan) Words() i18n.Text {
+	cause := e.Cause
 	if e.Instance != "" {
-		of = " of " + e.Instance
+		cause = i18n.Textf("[[event]]%s of %s", cause, e.Instance)
 	}
 	if e.Observed {
-		return fmt.Sprintf("rule %s would run its commands because of %s%s; accept it to let it do so", e.Rule, e.Event, of)
+		return i18n.Textf("rule %s would run its commands because of %s; accept it to let it do so", e.Rule, cause)
 	}
-	return fmt.Sprintf("rule %s runs its commands because of %s%s", e.Rule, e.Event, of)
+	return i18n.Textf("rule %s runs its commands because of %s", e.Rule, cause)
 }
 
 // Words returns the text of the alarm for users.
-func (e Alarm) Words() string { return "alarm: " + e.Text }
+func (e Alarm) Words() i18n.Text { return i18n.Textf("alarm: %s", e.Text) }
 
 // Words describes how a command ended.
-func (e CommandEnded) Words() string {
-	text := fmt.Sprintf("command %s, run by %s", e.Command, e.Origin)
-	if e.By != "" {
-		text += " " + e.By
-	}
-	skipped := 0
+func (e CommandEnded) Words() i18n.Text {
+	by, skipped := e.Origin.RunBy(e.By), 0
 	for _, l := range e.Lines {
 		if l.Skipped {
 			skipped++
@@ -108,13 +106,13 @@ func (e CommandEnded) Words() string {
 	}
 	switch {
 	case e.Skipped:
-		return text + ", skipped: " + e.Error
+		return i18n.Textf("command %s, %s, skipped: %s", e.Command, by, e.Error)
 	case e.Error != "":
-		return text + ", failed: " + e.Error
+		return i18n.Textf("command %s, %s, failed: %s", e.Command, by, e.Error)
 	case skipped > 0:
-		return fmt.Sprintf("%s, done; %d of %d instructions were skipped", text, skipped, len(e.Lines))
+		return i18n.Textf("command %s, %s, done; %d of %d instructions were skipped", e.Command, by, skipped, len(e.Lines))
 	}
-	return text + ", done"
+	return i18n.Textf("command %s, %s, done", e.Command, by)
 }
 
 // Run returns its entry for the history.

@@ -8,9 +8,14 @@ func (c *coder) alarms(x *automation) {
 		return
 	}
 	codec.Table(c.Coder, &x.results, func(r *results) {
-		for _, s := range []*string{&r.last.Command, (*string)(&r.last.Ending), &r.last.Reason, &r.failed, &r.alarm} {
-			c.Text(s)
+		c.Text(&r.last.Command)
+		c.Text((*string)(&r.last.Ending))
+		c.Sentence(&r.last.ReasonText)
+		if c.Reading {
+			r.last.Reason = r.last.ReasonText.String()
 		}
+		c.Text(&r.failed)
+		c.Sentence(&r.alarm)
 		c.Time(&r.last.At)
 		c.Time(&r.alarmed)
 	})
@@ -30,7 +35,7 @@ func (c *coder) alarms(x *automation) {
 		c.Flags(&o.sending)
 		c.Time(&o.last)
 		codec.Number(c.Coder, &o.pause)
-		c.Text(&o.failure)
+		c.Sentence(&o.failure)
 	}
 }
 

@@ -58,7 +58,7 @@ func (c *coder) record(r *reaction.Record) {
 	codec.List(c.Coder, &r.Recent, c.Time)
 	c.Texts(&r.Touched)
 	codec.Number(c.Coder, &r.Repairs)
-	c.Text(&r.Asks)
+	c.Sentence(&r.Asks)
 	if c.Format >= 4 {
 		codec.List(c.Coder, &r.Replaced, c.Time)
 	}
@@ -77,7 +77,7 @@ func (c *coder) growth(g *reaction.Growth) {
 	c.Time(&g.Started)
 	c.Time(&g.Failed)
 	c.Time(&g.Latest)
-	c.Text(&g.Stopped)
+	c.Sentence(&g.Stopped)
 	for _, n := range []*int{&g.Failures, &g.Runs, &g.Count, &g.Grown} {
 		codec.Number(c.Coder, n)
 	}
@@ -94,7 +94,7 @@ func (c *coder) scaling(s *reaction.Scaling) {
 	})
 	c.Time(&s.High)
 	codec.Number(c.Coder, &s.Observed)
-	c.Text(&s.Alarm)
+	c.Sentence(&s.Alarm)
 }
 
 func (c *coder) sample(s *sample) {
@@ -136,7 +136,7 @@ func (c *coder) run(r *run) {
 	c.Time(&r.begun)
 	codec.List(c.Coder, &r.orders, c.order)
 	codec.Number(c.Coder, &r.next)
-	codec.Optional(c.Coder, &r.carried, c.Text)
+	codec.Optional(c.Coder, &r.carried, c.Sentence)
 	c.Time(&r.until)
 	c.Texts(&r.touched)
 	codec.Number(c.Coder, &r.depth)
@@ -144,7 +144,7 @@ func (c *coder) run(r *run) {
 		codec.Number(c.Coder, &o.Line)
 		c.Text(&o.Text)
 		c.Flags(&o.Skipped)
-		c.Text(&o.Error)
+		c.Sentence(&o.Error)
 	})
 	if r.depth > maxDepth {
 		return // damaged data could be nested without end

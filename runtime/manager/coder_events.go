@@ -190,7 +190,7 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 	case OutsideDone:
 		c.Text(&ev.App)
 		c.Text(&ev.ID)
-		c.Text(&ev.Error)
+		c.Sentence(&ev.Error)
 		if c.Format >= 8 {
 			c.Flags(&ev.Partial)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -43,7 +44,7 @@ func everyEvent() []fsm.Event {
 		manager.MachineTerminated{App: "app", Path: "/vm", Gen: -2, Error: "no"},
 		manager.MachineDelayed{App: "app", Path: "/vm", Gen: 2, Error: "no"},
 		manager.MachineSeen{App: "app", Path: "/vm", Gen: 1 << 40, Running: manager.NotRunning},
-		manager.OutsideDone{App: "app", ID: "i", Error: "no server"},
+		manager.OutsideDone{App: "app", ID: "i", Error: i18n.Raw("no server")},
 		manager.Chunk{App: "app", Path: "/vm", Data: &message.BlobChunk{SHA256: "ab", Offset: 3, Total: 9, Data: []byte{0, 1}, Missing: true}},
 		manager.HeartbeatTimeout{Machines: []manager.MissedHeartbeats{{App: "app", Path: "/vm", Missed: 3}}},
 		manager.New(manager.Config{Domain: "d", Adopt: true, Pretend: true, ForbiddenPorts: []int{1, 2}}).Restored(),

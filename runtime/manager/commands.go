@@ -1,12 +1,11 @@
 package manager
 
 import (
-	"cmp"
-	"fmt"
+	"errors"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/rule"
@@ -16,6 +15,8 @@ import (
 
 // maxDepth limits how deep commands can execute each other (AU-45).
 const maxDepth = 10
+
+var errCancelled = i18n.Errorf("[[command]]cancelled")
 
 // run is a command that runs or waits for its turn.
 type run struct {
@@ -37,9 +38,9 @@ type run struct {
 	begun   time.Time // zero while it waits for its turn
 	orders  []order
 	next    int
-	asked   string    // the id of the effect that executes its instruction outside of the manager
-	carried *string   // the error of that effect, "" for none; nil while it is not done
-	until   time.Time // the end of a wait; zero while it does not wait
+	asked   string     // the id of the effect that executes its instruction outside of the manager
+	carried *i18n.Text // the error of that effect, "" for none; nil while it is not done
+	until   time.Time  // the end of a wait; zero while it does not wait
 	touched []string
 	inner   []run // the command that it executes, if any
 	depth   int
@@ -94,8 +95,8 @@ func (m *Manager) startCommand(a *app, op RunCommand) error {
 		return nil
 	}
 	if files := a.auto.files(); files.commands[op.Command] == nil {
-		has := cmp.Or(strings.Join(files.names, ", "), "none")
-		return fmt.Errorf("run %s: %s has no such command; it has %s", op.Command, a.name, has)
+		has := listOrNone(files.names)
+		return i18n.Errorf("run %s: %s has no such command; it has %s", op.Command, a.name, has)
 	}
 	a.auto.runs = append(a.auto.runs, run{id: m.corr, command: op.Command, origin: FromUser, by: op.By, given: op.Given})
 	m.proceed(a)
@@ -120,15 +121,12 @@ func (m *Manager) carry(a *app, r *run) (done bool, err error) {
 		}
 		r.next++
 		r.asked, r.carried, r.until = "", nil, time.Time{}
-		out := Outcome{Line: o.line, Text: o.text, Skipped: o.skipped}
-		if err != nil {
-			out.Error = err.Error()
-		}
+		out := Outcome{Line: o.line, Text: o.text, Skipped: o.skipped, Error: i18n.FromError(err)}
 		if err != nil || o.kind != CheckFile {
 			r.lines = append(r.lines, out)
 		}
 		if err != nil {
-			return true, fmt.Errorf("line %d: %w", o.line, err)
+			return true, i18n.Errorf("line %d: %w", o.line, err)
 		}
 	}
 	return true, nil
@@ -162,7 +160,7 @@ func (m *Manager) begin(a *app, r *run) error {
 	c.UUID = m.asking.next()
 	orders, checks, err := a.auto.files().orders(r.command, c)
 	if r.size += len(orders); r.size > command.MaxInstructions {
-		return fmt.Errorf("the run has more than %d instructions", command.MaxInstructions)
+		return i18n.Errorf("the run has more than %d instructions", command.MaxInstructions)
 	}
 	if r.orders = orders; m.settings.since(formatGuards) {
 		r.orders = append(checks, orders...)
@@ -222,9 +220,8 @@ func (m *Manager) ended(a *app, r *run, err error) {
 	if r.depth > 0 {
 		origin = FromCommand
 	}
-	e := CommandEnded{ID: r.id, App: a.name, Command: r.command, Origin: origin, By: r.by, Started: r.begun, Took: m.now.Sub(r.begun), Lines: r.lines}
-	if err != nil {
-		e.Error = err.Error()
-	}
-	m.do(e)
+	m.do(CommandEnded{
+		ID: r.id, App: a.name, Command: r.command, Origin: origin, By: r.by, Started: r.begun, Took: m.now.Sub(r.begun),
+		Lines: r.lines, Error: i18n.FromError(err), Cancelled: errors.Is(err, errCancelled),
+	})
 }

@@ -1,10 +1,9 @@
 package manager
 
 import (
-	"errors"
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
@@ -57,9 +56,9 @@ func (a *app) withinLimits(key string, op Op) error {
 	}
 	switch {
 	case added > 0 && a.count(most, a.roots...)+added > r.Most.Count:
-		return fmt.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, most)
+		return i18n.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, most)
 	case ended > 0 && a.count(least, a.roots...)-ended < r.Least.Count:
-		return fmt.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, least)
+		return i18n.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, least)
 	}
 	return nil
 }
@@ -106,13 +105,13 @@ func (m *Manager) keepsServing(a *app, key string, op Op) error {
 		return nil
 	}
 	if reason := m.protects(a, r, path); reason != "" {
-		return errors.New(reason)
+		return i18n.Errorf(reason)
 	}
 	return nil
 }
 
 // protects returns why a rule must not end the instances from a path down; "" if it may.
-func (m *Manager) protects(a *app, r *reaction.Rule, path string) (reason string) {
+func (m *Manager) protects(a *app, r *reaction.Rule, path string) (reason i18n.Text) {
 	for _, i := range a.subtree(path, false) {
 		component := a.nodes[i].decl.Component
 		limited := component == r.Least.Component.Text
@@ -122,9 +121,9 @@ func (m *Manager) protects(a *app, r *reaction.Rule, path string) (reason string
 		switch healthy, broken := a.healthBeside(path, component, m.now); {
 		case limited && healthy < r.Least.Count:
 			const text = "the rule %s keeps at least %d %s: without %s, %d would serve"
-			return fmt.Sprintf(text, r.Name.Text, r.Least.Count, component, path, healthy)
+			return i18n.Textf(text, r.Name.Text, r.Least.Count, component, path, healthy)
 		case healthy == 0 && broken > 0 && !a.graph.Policy(component).Job:
-			reason = fmt.Sprintf("%s is the last %s that serves", a.nodes[i].path, component)
+			reason = i18n.Textf("%s is the last %s that serves", a.nodes[i].path, component)
 		}
 	}
 	return reason

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
@@ -114,7 +115,7 @@ func (w world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
 	return path
 }
 
-func (w world) Protects(r *reaction.Rule, o reaction.Occurrence) string {
+func (w world) Protects(r *reaction.Rule, o reaction.Occurrence) i18n.Text {
 	if paths := w.forecast(r, o).ended(); len(paths) > 0 {
 		return w.m.protects(w.a, r, paths[0])
 	}

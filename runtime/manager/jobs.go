@@ -2,10 +2,10 @@ package manager
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/job"
 )
 
@@ -20,8 +20,8 @@ func (m *Manager) setJob(a *app, op SetJob) error {
 		found, names = found || meant, append(names, j.Name)
 	}
 	if !found {
-		has := cmp.Or(strings.Join(names, ", "), "none")
-		return fmt.Errorf("%s job %s: %s has no such job; it has %s", op.Verb(), op.Name, a.name, has)
+		has := listOrNone(names)
+		return i18n.Errorf("%s job %s: %s has no such job; it has %s", op.Verb(), op.Name, a.name, has)
 	}
 	a.auto.suspended, m.rewake = suspended, true
 	a.auto.jobs.Forget(a.auto.scheduled())
@@ -52,4 +52,8 @@ func (x *automation) forgetRemoved() {
 			delete(x.holding, event)
 		}
 	}
+}
+
+func listOrNone(names []string) i18n.Text {
+	return cmp.Or(i18n.Raw(strings.Join(names, ", ")), "[[list of names]]none")
 }

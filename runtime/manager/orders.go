@@ -3,11 +3,11 @@ package manager
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -83,16 +83,16 @@ func (m *Manager) waitFor(a *app, r *run, o order) (done bool, err error) {
 	state, _ := lifecycle.ParseState(o.status) // command.Run has checked it
 	switch {
 	case !there:
-		return true, fmt.Errorf("%s does not exist any more", o.path)
+		return true, i18n.Errorf("%s does not exist any more", o.path)
 	case a.nodes[i].state == state && (!m.settings.since(formatBrakes) || !a.lastKnown(i)) &&
 		!(m.settings.since(formatBarriers) && state == lifecycle.DeployedStarted && a.isDrained(i)):
 		return true, nil
 	case state != lifecycle.NotDeployed && a.nodes[i].gaveUpSince(r.until.Add(-o.lasts)):
 		return true, a.nodes[i].failureError()
 	case over && m.settings.since(formatBrakes) && a.lastKnown(i):
-		return true, fmt.Errorf("the machine of %s does not answer after %s", o.path, o.lasts)
+		return true, i18n.Errorf("the machine of %s does not answer after %s", o.path, o.lasts)
 	case over:
-		return true, fmt.Errorf("%s is still %s after %s", o.path, a.nodes[i].state.Word(), o.lasts)
+		return true, i18n.Errorf("%s is still %s after %s", o.path, a.nodes[i].state, o.lasts)
 	case m.settings.since(formatBrakes):
 		err = a.obstacle(i, state, r.begun)
 	}
@@ -158,7 +158,7 @@ func (m *Manager) roomForMachine(r *run) error {
 		return nil
 	}
 	if count := m.machinesOfRules(); count >= m.limits.Machines {
-		return fmt.Errorf("rules have created %d machines, and may have %d", count, m.limits.Machines)
+		return i18n.Errorf("rules have created %d machines, and may have %d", count, m.limits.Machines)
 	}
 	r.below = true
 	return nil
@@ -231,7 +231,7 @@ func (a *app) allOf(component string) (paths []string) {
 func (m *Manager) outside(a *app, r *run, o order) (done bool, err error) {
 	if r.carried != nil {
 		if *r.carried != "" {
-			err = errors.New(*r.carried)
+			err = i18n.Errorf(*r.carried)
 		}
 		return true, err
 	}
@@ -266,7 +266,7 @@ func (m *Manager) outsideDone(ev OutsideDone) {
 func (m *Manager) executeInner(a *app, r *run, o order) (done bool, err error) {
 	if len(r.inner) == 0 {
 		if r.depth >= maxDepth {
-			return true, fmt.Errorf("commands execute each other more than %d deep", maxDepth)
+			return true, i18n.Errorf("commands execute each other more than %d deep", maxDepth)
 		}
 		r.inner = []run{{
 			id: r.id, command: o.command, origin: r.origin, by: r.command, depth: r.depth + 1, given: o.given,
@@ -286,7 +286,7 @@ func (m *Manager) executeInner(a *app, r *run, o order) (done bool, err error) {
 	}
 	m.ended(a, &inner, err)
 	if err != nil {
-		err = fmt.Errorf("%s: %w", o.command, err)
+		err = i18n.Errorf("%s: %w", o.command, err)
 	}
 	return true, err
 }

@@ -1,10 +1,10 @@
 package manager
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/rule"
@@ -86,7 +86,7 @@ func (m *Manager) mayBegin(a *app, i int) bool {
 }
 
 // obsolete returns why a command must not begin although it is its turn; "" if it must.
-func (m *Manager) obsolete(a *app, r *run) string {
+func (m *Manager) obsolete(a *app, r *run) i18n.Text {
 	switch {
 	case !m.settings.since(formatGuards):
 	case r.origin == FromSchedule:
@@ -103,7 +103,7 @@ func (m *Manager) obsolete(a *app, r *run) string {
 	return ""
 }
 
-func (m *Manager) obsoleteForRule(a *app, r *run) string {
+func (m *Manager) obsoleteForRule(a *app, r *run) i18n.Text {
 	name, instance := reaction.Split(r.key)
 	of := a.auto.files().rule(name)
 	if of == nil || !slices.ContainsFunc(of.Commands, func(c rule.Word) bool { return c.Text == r.command }) {
@@ -116,7 +116,7 @@ func (m *Manager) obsoleteForRule(a *app, r *run) string {
 		// A rule with on-sleep: defer asks for events that have ended, but what is well again needs no repair.
 		repairs := of.Effect == reaction.Repaired || of.Urgent && rule.IsPlatform(cause.Event)
 		if (of.OnSleep != rule.Defer || repairs) && !m.lasts(a, of, cause) {
-			return "its event " + cause.Event + " has ended"
+			return i18n.Textf("its event %s has ended", cause.Event)
 		}
 		if reason := a.auto.rules.Brake(of, cause, r.replace, m.now, world{m, a}); reason != "" {
 			return reason
@@ -257,7 +257,7 @@ func (m *Manager) cancelCommands(a *app, id string) (found bool) {
 	for _, r := range a.auto.runs {
 		if r.id == id {
 			found = true
-			m.ended(a, &r, errors.New("cancelled"))
+			m.ended(a, &r, errCancelled)
 		}
 	}
 	if found {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/status"
@@ -179,10 +180,10 @@ func countSample(p *ProbeStatus, s *sample, failing *time.Time) {
 	}
 }
 
-func probeAlarm(p ProbeStatus) string {
-	where := p.FailedAt
+func probeAlarm(p ProbeStatus) i18n.Text {
+	where := i18n.Raw(p.FailedAt)
 	if p.Failing > 1 {
-		where = fmt.Sprintf("%d instances, such as %s", p.Failing, where)
+		where = i18n.Textf("%d instances, such as %s", p.Failing, where)
 	}
-	return fmt.Sprintf("the probe %s of %s keeps failing at %s: %s", p.Name(), p.Component, where, p.Failure)
+	return i18n.Textf("the probe %s of %s keeps failing at %s: %s", p.Name(), p.Component, where, p.Failure)
 }

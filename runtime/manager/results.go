@@ -1,12 +1,12 @@
 package manager
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -18,23 +18,24 @@ const remindAfter = time.Hour
 // results is what is kept of the commands of a rule or a job.
 type results struct {
 	last    Result
-	failed  string // the command that has not succeeded since it failed; "" for none
-	alarm   string // about that
+	failed  string    // the command that has not succeeded since it failed; "" for none
+	alarm   i18n.Text // about that
 	alarmed time.Time
 }
 
 func resultKey(origin Origin, name string) string { return origin.String() + " " + name }
 
 func (e CommandEnded) result(now time.Time) Result {
-	r := Result{Command: e.Command, At: now, Ending: CommandFailed, Reason: oneLine(e.Error)}
+	r := Result{Command: e.Command, At: now, Ending: CommandFailed, ReasonText: shortened(e.Error)}
 	switch {
 	case e.Skipped:
 		r.Ending = CommandSkipped
 	case e.Error == "":
 		r.Ending = CommandDone
-	case e.Error == string(CommandCancelled):
-		r.Ending, r.Reason = CommandCancelled, ""
+	case e.Cancelled:
+		r.Ending, r.ReasonText = CommandCancelled, ""
 	}
+	r.Reason = r.ReasonText.String()
 	return r
 }
 
@@ -49,7 +50,7 @@ func (m *Manager) commandEnded(e CommandEnded) {
 	if result.Ending == CommandDone {
 		m.succeeded(a, key, e.Command)
 	}
-	e.Error = result.Reason
+	e.Error = result.ReasonText
 	// A rule that reports failures would otherwise run again for its own.
 	eventless := e.Origin == FromRule && a.auto.files().reportsFailures(e.By)
 	if a.auto.files().hasCaller(key) {
@@ -124,7 +125,7 @@ func (a *app) obstacle(i int32, state lifecycle.State, since time.Time) (err err
 			err = n.failureError()
 		case !n.machine || n.since.Before(since):
 		case n.state == lifecycle.NotDeployed && slices.Contains(a.auto.dead, n.path):
-			return fmt.Errorf("%s: %s", n.path, machineDied)
+			return i18n.Errorf("%s: its machine is dead", n.path)
 		case n.failure == nil:
 		case n.state == lifecycle.NotDeployed, n.state == lifecycle.Problem && a.hosts[n.host].setupFailed():
 			return n.failureError()
@@ -140,9 +141,9 @@ func (a *app) obstacle(i int32, state lifecycle.State, since time.Time) (err err
 
 func (n *node) failureError() error {
 	if n.failure.Output() == "" {
-		return fmt.Errorf("%s: %s", n.path, n.failure)
+		return i18n.Errorf("%s: %s", n.path, n.failure)
 	}
-	return fmt.Errorf("%s: %s; %s", n.path, n.failure, n.failure.Cause.Output)
+	return i18n.Errorf("%s: %s; %s", n.path, n.failure, n.failure.Cause.Output)
 }
 
 // lastKnown reports whether the state of deployed software is only the last one that its silent machine has reported.

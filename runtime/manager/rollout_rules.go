@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -15,7 +16,7 @@ import (
 const wayBackBegins = time.Minute
 
 // RolloutHolds implements reaction.World for a rollout with an Order. Any other one holds rules by reaction.Push.
-func (w world) RolloutHolds(effect reaction.Effect, instance string) string {
+func (w world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 	r := &w.a.rollout
 	switch {
 	case r.order == nil:

@@ -1,11 +1,11 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -95,23 +95,23 @@ func (w world) health(i int32) reaction.Progress {
 	if a.serves(i) {
 		return reaction.Progress{Since: n.since}
 	}
-	p := reaction.Progress{Health: reaction.Stopped, Since: n.since, Reason: n.path + " is " + n.state.Word()}
+	p := reaction.Progress{Health: reaction.Stopped, Since: n.since, Reason: i18n.Textf("%s is %s", n.path, n.state)}
 	if n.failure != nil {
-		p.Reason = fmt.Sprintf("%s: %s", n.path, n.failure)
+		p.Reason = i18n.Textf("%s: %s", n.path, n.failure)
 		if output := n.failure.Output(); output != "" {
-			p.Reason = oneLine(p.Reason + "; " + output)
+			p.Reason = shortened(i18n.Textf("%s; %s", p.Reason, output))
 		}
 	}
 	switch {
 	case n.dying:
 		p.Health = reaction.Leaving
 	case n.machine && n.state == lifecycle.Problem:
-		p.Health, p.Reason = reaction.Silent, n.path+" does not answer"
+		p.Health, p.Reason = reaction.Silent, i18n.Textf("%s does not answer", n.path)
 		if p.Since = w.m.deadSince(a, i); p.Since.IsZero() || w.m.settings.restarts { // it never counts as dead
 			p.Since = w.m.now
 		}
 	case slices.Contains(a.auto.dead, n.path):
-		p.Health, p.Reason = reaction.Lost, n.path+" has ended"
+		p.Health, p.Reason = reaction.Lost, i18n.Textf("%s has ended", n.path)
 	case n.failure != nil && n.failure.Tries >= crashLoop && !n.failure.Next.IsZero():
 		p.Health = reaction.Crashing
 	case n.failure != nil && !n.failure.Next.IsZero():
@@ -178,23 +178,23 @@ func (w world) Pool(r *reaction.Rule) (p reaction.Pool) {
 	return p
 }
 
-func (w world) Room(original string, copies int) (room int, limit string) {
+func (w world) Room(original string, copies int) (room int, limit i18n.Text) {
 	if limits := w.m.limits; limits.Limited && limits.Machines-w.m.machinesOfRules() < copies {
 		copies = max(limits.Machines-w.m.machinesOfRules(), 0)
-		limit = fmt.Sprintf("the limit for machines of rules is %d", limits.Machines)
+		limit = i18n.Textf("the limit for machines of rules is %d", limits.Machines)
 	}
 	c := newCensus(w.a, w.a.ruleInvariants())
 	for ; room < copies; room++ {
 		if err := c.tryForRule(Replicate{Path: original}); err != nil {
-			return room, err.Error()
+			return room, i18n.FromError(err)
 		}
 	}
 	return room, limit
 }
 
-func (w world) Keeps(path string) string {
+func (w world) Keeps(path string) i18n.Text {
 	if err := newCensus(w.a, w.a.ruleInvariants()).tryForRule(Remove{Path: path}); err != nil {
-		return err.Error()
+		return i18n.FromError(err)
 	}
 	return ""
 }
@@ -202,7 +202,7 @@ func (w world) Keeps(path string) string {
 // scaleStatus completes the status of a rule that scales.
 func (w world) scaleStatus(r *reaction.Rule, s *RuleStatus) {
 	pool, z := w.a.auto.rules.Resize(r, w.m.now, w)
-	s.Events, s.Hold, s.Until = []string{}, z.Hold.Reason, z.Hold.Until
+	s.Events, s.HoldText, s.Until = []string{}, z.Hold.Reason, z.Hold.Until
 	s.Scale = &ScaleStatus{
 		Component: r.Scale.Component.Text, Quantity: r.Scale.Quantity.Text, Target: r.Scale.Target,
 		Min: r.Scale.Least(w.m.now), Max: r.Scale.Max, Serving: pool.Serving(), Wanted: z.Wanted,

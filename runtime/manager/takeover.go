@@ -1,7 +1,6 @@
 package manager
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -98,7 +97,7 @@ func (m *Manager) holdAutomation(a *app) {
 	runs := a.auto.runs
 	a.auto.runs = nil
 	for _, r := range runs {
-		m.ended(a, &r, errors.New("cancelled"))
+		m.ended(a, &r, errCancelled)
 		m.do(TakeoverNote{a.name, "the command " + r.command + " ran at the time of the backup, and is not continued"})
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/measure"
 )
 
@@ -43,7 +44,7 @@ type lastValue struct {
 	at      time.Time // zero for none
 	value   string
 	holds   bool
-	failure string // of a later run
+	failure i18n.Text // of a later run
 }
 
 // Run is a check to run now.
@@ -173,8 +174,8 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	if err != nil {
 		w.Pause()
 		failure := short(m.masked(err.Error()), maxFailure)
-		r.Failed, w.last.failure = true, "the check failed: "+failure
-		r.Note, r.Report = w.note(now, w.last.failure, ""), w.newReport(now, "", failure)
+		r.Failed, w.last.failure = true, i18n.Textf("the check failed: %s", failure)
+		r.Note, r.Report = w.note(now, w.last.failure.String(), ""), w.newReport(now, "", failure)
 		return r
 	}
 	if !ok {
@@ -183,7 +184,7 @@ func (m *Monitor) Measured(now time.Time, id uint64, all []Measurement, err erro
 	}
 	value := m.masked(first.Value())
 	if r.Event, r.Raised = w.Step(now, first); r.Raised {
-		r.Event.Value, r.Event.Info = value, cmp.Or(m.masked(r.Event.Info), w.Check.describe(value))
+		r.Event.Value, r.Event.Info = value, cmp.Or(m.masked(r.Event.Info), w.Check.describe(value).String())
 	}
 	w.last = lastValue{at: now, value: value, holds: w.Raised}
 	said := "no event"
@@ -230,9 +231,9 @@ func (w *monitored) note(now time.Time, said, value string) string {
 	c := &w.Check
 	text := c.Handler + " " + c.Event + ": "
 	if value != "" {
-		text += c.describe(value) + ", " + said
+		text += c.describe(value).String() + ", " + said
 		if c.Operator != "" && !w.Raised {
-			text += " (" + condition(c.Condition) + ")"
+			text += " (" + condition(c.Condition).String() + ")"
 		}
 		return text
 	}
@@ -240,20 +241,23 @@ func (w *monitored) note(now time.Time, said, value string) string {
 }
 
 // condition describes when an event is raised.
-func condition(c measure.Condition) string {
-	text := "raised if " + c.Operator + " " + strconv.Quote(c.Value)
-	if _, err := strconv.ParseFloat(c.Value, 64); err == nil {
-		text = "raised if " + c.Operator + " " + c.Value
+func condition(c measure.Condition) i18n.Text {
+	value := c.Value
+	if _, err := strconv.ParseFloat(value, 64); err != nil {
+		value = strconv.Quote(value)
 	}
 	if c.For > 0 {
-		text += " for " + c.For.String()
+		return i18n.Textf("raised if %s %s for %s", c.Operator, value, c.For)
 	}
-	return text
+	return i18n.Textf("raised if %s %s", c.Operator, value)
 }
 
 // describe says what a check has measured.
-func (c *Check) describe(value string) string {
-	return c.Name + " is " + cmp.Or(short(value, maxValue), "empty")
+func (c *Check) describe(value string) i18n.Text {
+	if value == "" {
+		return i18n.Textf("%s is empty", c.Name)
+	}
+	return i18n.Textf("[[value]]%s is %s", c.Name, short(value, maxValue))
 }
 
 // short returns the beginning of the first line of a text.

@@ -2,22 +2,23 @@ package probe
 
 import (
 	"cmp"
-	"fmt"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Reading is what checks know about an event.
 type Reading struct {
-	Measured bool   // there is a recent value
-	Holds    bool   // the event is raised
-	Reason   string // the value, or why there is none
+	Measured bool      // there is a recent value
+	Holds    bool      // the event is raised
+	Reason   i18n.Text // the value, or why there is none
 }
 
 // Reading returns the state of a check after it has measured a value.
 func (w *Watch) Reading(value string) Reading {
 	r := Reading{Measured: true, Holds: w.Raised, Reason: w.Check.describe(value)}
 	if w.Check.Operator != "" {
-		r.Reason += " (" + condition(w.Check.Condition) + ")"
+		r.Reason = i18n.Textf("%s (%s)", r.Reason, condition(w.Check.Condition))
 	}
 	return r
 }
@@ -25,7 +26,7 @@ func (w *Watch) Reading(value string) Reading {
 // Combine returns the reading that decides among those of the checks for an event: one that holds, else one with a
 // value, else the first.
 func Combine(event string, all []Reading) Reading {
-	first := Reading{Reason: "it has no check for the event " + event}
+	first := Reading{Reason: i18n.Textf("it has no check for the event %s", event)}
 	for k, r := range all {
 		if k == 0 || r.Holds && !first.Holds || r.Measured && !first.Measured {
 			first = r
@@ -52,7 +53,7 @@ func (w *monitored) query(now time.Time, within time.Duration) Reading {
 	case last.at.IsZero():
 		return Reading{Reason: cmp.Or(last.failure, "the check has given no value yet")}
 	case now.Sub(last.at) > within:
-		stale := fmt.Sprintf("the check has given no value for %v; it runs every %v", within, w.Check.Every)
+		stale := i18n.Textf("the check has given no value for %v; it runs every %v", within, w.Check.Every)
 		return Reading{Reason: cmp.Or(last.failure, stale)}
 	case last.failure != "" && !last.holds:
 		return Reading{Reason: last.failure}

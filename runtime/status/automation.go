@@ -1,13 +1,13 @@
 package status
 
 import (
-	"fmt"
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/operation"
 )
@@ -22,6 +22,19 @@ type Automation struct {
 	Alarms  []string            `json:"alarms,omitempty"` // those whose cause lasts
 	Limits  operation.SetLimits `json:"limits,omitzero"`
 	Probes  []ProbeStatus       `json:"probes,omitempty"` // by component
+
+	// AlarmTexts are the Alarms as values. Read them with AlarmWords.
+	AlarmTexts []i18n.Text `json:"-" i18n:"Alarms"`
+	// Unrepaired has the alarm of each component that is not repaired because most of its instances are sick.
+	Unrepaired map[string]i18n.Text `json:"-"`
+}
+
+// AlarmWords returns the Alarms for users.
+func (a Automation) AlarmWords() []i18n.Text {
+	if a.AlarmTexts == nil {
+		return i18n.RawAll(a.Alarms)
+	}
+	return a.AlarmTexts
 }
 
 // Acts reports whether a rule is accepted. Only then must a push hold the rules.
@@ -69,20 +82,43 @@ type RuleStatus struct {
 	Scale *ScaleStatus `json:"scale,omitempty"`
 	// Observed says that the rule only observed at its last run, so that no command ran.
 	Observed bool `json:"observed,omitempty"`
+
+	// Hold and Asks as values. Read them with HoldWords and AskWords.
+	HoldText i18n.Text            `json:"-" i18n:"Hold"`
+	AskTexts map[string]i18n.Text `json:"-" i18n:"Asks"`
 }
 
-// When returns the events of the rule in words.
-func (r RuleStatus) When() string {
+// HoldWords returns Hold for users.
+func (r RuleStatus) HoldWords() i18n.Text { return cmp.Or(r.HoldText, i18n.Raw(r.Hold)) }
+
+// AskWords returns one of Asks for users.
+func (r RuleStatus) AskWords(instance string) i18n.Text {
+	return cmp.Or(r.AskTexts[instance], i18n.Raw(r.Asks[instance]))
+}
+
+// When is WhenWords in English.
+func (r RuleStatus) When() string { return r.WhenWords().String() }
+
+// WhenWords returns the events of the rule in words.
+func (r RuleStatus) WhenWords() i18n.Text {
 	if r.Any {
-		return strings.Join(r.Events, " or ")
+		return i18n.Join(" or ", i18n.RawAll(r.Events)...)
 	}
-	return strings.Join(r.Events, " and ")
+	return i18n.Join(" and ", i18n.RawAll(r.Events)...)
 }
 
-// Next says when the rule can run next, and why not now. clock formats a time.
-func (r RuleStatus) Next(now time.Time, clock func(time.Time) string) (texts []string) {
+// Next is NextWords in English.
+func (r RuleStatus) Next(now time.Time, clock func(time.Time) string) []string {
+	return i18n.Strings(r.NextWords(now, clock))
+}
+
+// NextWords says when the rule can run next, and why not now. clock formats a time.
+func (r RuleStatus) NextWords(now time.Time, clock func(time.Time) string) (texts []i18n.Text) {
 	for _, instance := range slices.Sorted(maps.Keys(r.Asks)) {
-		return []string{strings.TrimSpace("asks "+instance) + ": " + r.Asks[instance]}
+		if instance == "" {
+			return []i18n.Text{i18n.Textf("asks: %s", r.AskWords(""))}
+		}
+		return []i18n.Text{i18n.Textf("asks %s: %s", instance, r.AskWords(instance))}
 	}
 	if !r.Accepted {
 		texts = append(texts, "only observes")
@@ -90,9 +126,9 @@ func (r RuleStatus) Next(now time.Time, clock func(time.Time) string) (texts []s
 	switch {
 	case r.Hold == "":
 	case r.Until.After(now):
-		texts = append(texts, "possible at "+clock(r.Until), r.Hold)
+		texts = append(texts, i18n.Textf("possible at %s", clock(r.Until)), r.HoldWords())
 	case r.Until.IsZero():
-		texts = append(texts, "not now", r.Hold)
+		texts = append(texts, "not now", r.HoldWords())
 	}
 	return texts
 }
@@ -109,18 +145,24 @@ type ScaleStatus struct {
 	Wanted    int      `json:"wanted"`
 }
 
-// Reading returns the value and its target in words.
-func (s ScaleStatus) Reading() string {
+// Reading is ReadingWords in English.
+func (s ScaleStatus) Reading() string { return s.ReadingWords().String() }
+
+// ReadingWords returns the value and its target in words.
+func (s ScaleStatus) ReadingWords() i18n.Text {
 	value := "?"
 	if s.Value != nil {
 		value = Figure(*s.Value)
 	}
-	return fmt.Sprintf("%s %s, target %s", s.Quantity, value, strconv.FormatFloat(s.Target, 'f', -1, 64))
+	return i18n.Textf("%s %s, target %s", s.Quantity, value, strconv.FormatFloat(s.Target, 'f', -1, 64))
 }
 
-// Size returns the numbers of instances in words.
-func (s ScaleStatus) Size() string {
-	return fmt.Sprintf("%d %s serving, %d wanted (%d to %d)", s.Serving, s.Component, s.Wanted, s.Min, s.Max)
+// Size is SizeWords in English.
+func (s ScaleStatus) Size() string { return s.SizeWords().String() }
+
+// SizeWords returns the numbers of instances in words.
+func (s ScaleStatus) SizeWords() i18n.Text {
+	return i18n.Textf("%d %s serving, %d wanted (%d to %d)", s.Serving, s.Component, s.Wanted, s.Min, s.Max)
 }
 
 // JobStatus is a command that runs at certain times.

@@ -1,8 +1,11 @@
 package status
 
 import (
-	"fmt"
+	"cmp"
+	"slices"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Origin says who ran a command (AU-65).
@@ -21,24 +24,32 @@ var originNames = [...]string{"", "schedule", "user", "rule", "command"}
 // String returns the name of an origin.
 func (o Origin) String() string { return originNames[o] }
 
+// RunBy says who runs a command. name is that of the rule, the job, the calling command or the user; it may be "".
+func (o Origin) RunBy(name string) i18n.Text {
+	phrases := [...]i18n.Text{"", "run by schedule", "run by user", "run by rule", "run by command"}
+	return i18n.Join(" ", phrases[o], i18n.Raw(name))
+}
+
 // Outcome is the result of one instruction.
 type Outcome struct {
 	Line    int
 	Text    string
-	Skipped bool   // a variable had no value
-	Error   string // "" when it was done
+	Skipped bool      // a variable had no value
+	Error   i18n.Text // "" when it was done
 }
 
-// String returns the line, the instruction and its result.
-func (o Outcome) String() string {
-	text := fmt.Sprintf("line %d: %s", o.Line, o.Text)
+// String is Words in English.
+func (o Outcome) String() string { return o.Words().String() }
+
+// Words returns the line, the instruction and its result.
+func (o Outcome) Words() i18n.Text {
 	switch {
 	case o.Error != "":
-		return text + " (failed: " + o.Error + ")"
+		return i18n.Textf("line %d: %s (failed: %s)", o.Line, o.Text, o.Error)
 	case o.Skipped:
-		return text + " (skipped)"
+		return i18n.Textf("line %d: %s (skipped)", o.Line, o.Text)
 	}
-	return text
+	return i18n.Textf("line %d: %s", o.Line, o.Text)
 }
 
 // CommandStatus is a command that runs or waits for its turn.
@@ -49,6 +60,11 @@ type CommandStatus struct {
 	By      string    `json:"by,omitempty"`
 	Started time.Time `json:"started,omitzero"` // zero while it waits for its turn
 	Line    string    `json:"line,omitempty"`   // the instruction that it executes
+}
+
+// RunBy says who runs the command.
+func (c CommandStatus) RunBy() i18n.Text {
+	return Origin(max(slices.Index(originNames[:], c.Origin), 0)).RunBy(c.By)
 }
 
 // CommandRun is what the history keeps of a command that has ended (AU-65).
@@ -67,7 +83,12 @@ type Result struct {
 	At      time.Time `json:"at"`
 	Ending  Ending    `json:"ending"`
 	Reason  string    `json:"reason,omitempty"` // why it failed or was skipped
+	// ReasonText is Reason as a value. Read it with ReasonWords.
+	ReasonText i18n.Text `json:"-" i18n:"Reason"`
 }
+
+// ReasonWords returns Reason for users.
+func (r Result) ReasonWords() i18n.Text { return cmp.Or(r.ReasonText, i18n.Raw(r.Reason)) }
 
 // Ending is the kind of a Result.
 type Ending string

@@ -1,11 +1,11 @@
 package status
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/diag"
@@ -32,7 +32,7 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 	f := c.Scripts[name]
 	for _, w := range result.Doubtful {
 		if !command.Writable(w.File) {
-			return nil, fmt.Errorf("line %d: write %s: %w", LineOf(f, w.By.Line.Start), w.File, command.ErrForbiddenFile)
+			return nil, i18n.Errorf("line %d: write %s: %w", LineOf(f, w.By.Line.Start), w.File, command.ErrForbiddenFile)
 		}
 	}
 	for _, in := range result.Instructions {
@@ -45,15 +45,15 @@ func Preview(files []model.Script, name string, c command.Context) (list []Outco
 func Evaluate(name string, c command.Context) (result *command.Result, err error) {
 	f := c.Scripts[name]
 	if f == nil {
-		return result, fmt.Errorf("there is no command %s", name)
+		return result, i18n.Errorf("there is no command %s", name)
 	}
 	result = command.Run(f, c)
 	if len(result.Ungiven) > 0 {
-		return result, fmt.Errorf("a parameter is missing: add %s=VALUE", result.Ungiven[0])
+		return result, i18n.Errorf("a parameter is missing: add %s=VALUE", result.Ungiven[0])
 	}
 	for _, p := range result.Problems {
 		if diag.Lookup(p.Code).Level == diag.Severe {
-			return result, fmt.Errorf("line %d: %s", LineOf(f, p.Place.Span.Start), p.Message(diag.English))
+			return result, i18n.Errorf("line %d: %s", LineOf(f, p.Place.Span.Start), p.Message(diag.English))
 		}
 	}
 	return result, nil

@@ -2,10 +2,11 @@ package status
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"strconv"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ProbeStatus is what one check measures at the started instances of a component. Old results do not count.
@@ -78,16 +79,21 @@ func (p ProbeStatus) Value() string {
 	return p.Text
 }
 
-// Notes says where the check fails or its event holds, or that it has no result.
-func (p ProbeStatus) Notes() (texts []string) {
+// Notes is NotesWords in English.
+func (p ProbeStatus) Notes() []string {
+	return i18n.Strings(p.NotesWords())
+}
+
+// NotesWords says where the check fails or its event holds, or that it has no result.
+func (p ProbeStatus) NotesWords() (texts []i18n.Text) {
 	if p.Instances == 0 {
-		return []string{"no recent value"}
+		return []i18n.Text{"no recent value"}
 	}
 	if p.Holding > 0 {
-		texts = append(texts, fmt.Sprintf("raised at %d of %d", p.Holding, p.Instances))
+		texts = append(texts, i18n.Textf("raised at %d of %d", p.Holding, p.Instances))
 	}
 	if p.Failing > 0 {
-		texts = append(texts, fmt.Sprintf("fails at %d of %d: %s", p.Failing, p.Instances, p.Failure))
+		texts = append(texts, i18n.Textf("fails at %d of %d: %s", p.Failing, p.Instances, p.Failure))
 	}
 	return texts
 }

@@ -1,12 +1,15 @@
 package reaction
 
 import (
-	"fmt"
+	"maps"
 	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // alarm records a hold that users must hear of. It returns its text the first time, otherwise "".
-func (s *State) alarm(r *Rule, rec *Record, instance string, h Hold) string {
+func (s *State) alarm(r *Rule, rec *Record, instance string, h Hold) i18n.Text {
 	switch {
 	case s.Frozen || !s.Accepted[r.Name.Text]:
 	case h.question:
@@ -19,17 +22,17 @@ func (s *State) alarm(r *Rule, rec *Record, instance string, h Hold) string {
 	return ""
 }
 
-func questionText(name, instance, question string) string {
-	return fmt.Sprintf("rule %s does not repair %s any more: %s (roboconf do continue rules %s)", name, instance, question, name)
+func questionText(name, instance string, question i18n.Text) i18n.Text {
+	return i18n.Textf("rule %s does not repair %s any more: %s (roboconf do continue rules %s)", name, instance, question, name)
 }
 
-func outageText(h Hold) string { return "nothing is repaired: " + h.Reason }
+func outageText(h Hold) i18n.Text { return i18n.Textf("nothing is repaired: %s", h.Reason) }
 
 // Recount ends the alarm about silent machines if enough of them answer again.
 func (s *State) Recount(w World) { s.Outage = s.Outage && holdOutage(w).outage }
 
 // Alarms returns the alarms whose cause lasts, sorted.
-func (s *State) Alarms(w World) (list []string) {
+func (s *State) Alarms(w World) (list []i18n.Text) {
 	list = s.growthAlarms()
 	for key, rec := range s.Records {
 		if rec.Asks != "" {
@@ -42,7 +45,7 @@ func (s *State) Alarms(w World) (list []string) {
 			list = append(list, outageText(h))
 		}
 	}
-	list = append(list, s.sickAlarms(w)...)
-	slices.Sort(list)
+	list = slices.AppendSeq(list, maps.Values(s.SickAlarms(w)))
+	slices.SortFunc(list, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	return list
 }

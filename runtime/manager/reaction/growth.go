@@ -1,11 +1,11 @@
 package reaction
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -40,7 +40,7 @@ const (
 type Progress struct {
 	Health Health
 	Since  time.Time
-	Reason string // why they do not serve
+	Reason i18n.Text // why they do not serve
 }
 
 // Addition is an instance that a rule has added.
@@ -57,7 +57,7 @@ type Growth struct {
 	Failed   time.Time  // the last run that failed
 	Latest   time.Time  // the last event of the rule
 	Failures int        // of runs, in a row
-	Stopped  string     // why the rule adds no more; "" if it does
+	Stopped  i18n.Text  // why the rule adds no more; "" if it does
 	Series
 }
 
@@ -135,12 +135,12 @@ func (g *Growth) fail(a Addition, p Progress) {
 	}
 	g.Failed, g.Series = a.At, Series{}
 	if g.Failures++; g.Failures >= fewAdditions && g.Stopped == "" {
-		g.Stopped = fmt.Sprintf("%d additions in a row did not start; %s", g.Failures, p.Reason)
+		g.Stopped = i18n.Textf("%d additions in a row did not start; %s", g.Failures, p.Reason)
 	}
 }
 
 // measured takes a value that asks for more instances, and stops the rule if its additions do not lower it.
-func (g *Growth) measured(value float64, at time.Time, words string) {
+func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
 	if !g.Started.IsZero() {
 		if at.Before(g.Started.Add(takesLoad)) && value >= clearDrop*g.Before {
 			return
@@ -155,7 +155,7 @@ func (g *Growth) measured(value float64, at time.Time, words string) {
 	case g.Change < relief || value < relief*g.First:
 		g.Series = Series{Before: value}
 	default:
-		g.Stopped = fmt.Sprintf("%d additions in a row did not help; %s", runs, words)
+		g.Stopped = i18n.Textf("%d additions in a row did not help; %s", runs, words)
 	}
 }
 
@@ -176,17 +176,17 @@ func (g *Growth) hold() Hold {
 
 const notStarted = "what it added is not started yet"
 
-func stoppedText(name, reason string) string {
-	return fmt.Sprintf("rule %s adds no more: %s (roboconf do continue rules %s)", name, reason, name)
+func stoppedText(name string, reason i18n.Text) i18n.Text {
+	return i18n.Textf("rule %s adds no more: %s (roboconf do continue rules %s)", name, reason, name)
 }
 
 // judgeGrowth takes an event of a rule that adds instances. It returns the text of an alarm if the rule stops now.
-func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) string {
+func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	if r.Effect != Grows || !w.Brakes() {
 		return ""
 	}
 	g := s.Growth[r.Name.Text]
-	before := g.Stopped
+	stopped := g.Stopped != ""
 	if !w.Running(Key(r, o.Instance)) {
 		g.follow(o.At, w)
 	}
@@ -194,10 +194,10 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) string {
 		g.Series = Series{}
 	}
 	g.Latest = o.At
-	words := o.Event + " is still raised"
+	words := i18n.Textf("%s is still raised", o.Event)
 	value, err := strconv.ParseFloat(o.Value, 64)
 	if err == nil {
-		words += " with the value " + o.Value
+		words = i18n.Textf("%s is still raised with the value %s", o.Event, o.Value)
 	}
 	if r.Scarce && value > 0 {
 		value = 1 / value
@@ -205,7 +205,7 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) string {
 	if r.Any || o.Event == r.Events[0].Text { // the values of different events cannot be compared
 		g.measured(value, o.At, words)
 	}
-	if s.putGrowth(r.Name.Text, g); g.Stopped == before {
+	if s.putGrowth(r.Name.Text, g); stopped || g.Stopped == "" {
 		return ""
 	}
 	return stoppedText(r.Name.Text, g.Stopped)
@@ -254,7 +254,7 @@ func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 }
 
 // growthAlarms returns the lasting alarms of rules that add instances, in any order.
-func (s *State) growthAlarms() (list []string) {
+func (s *State) growthAlarms() (list []i18n.Text) {
 	for name, g := range s.Growth { // the caller sorts, so the order does not matter
 		if g.Stopped != "" {
 			list = append(list, stoppedText(name, g.Stopped))

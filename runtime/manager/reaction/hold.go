@@ -1,9 +1,9 @@
 package reaction
 
 import (
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -31,12 +31,12 @@ const frozen = "all rules are frozen"
 // Hold is why a rule does not run now. Until is zero if no time ends it.
 type Hold struct {
 	Until    time.Time
-	Reason   string // "" if nothing holds it
-	question bool   // a user must answer
-	outage   bool   // too many machines are silent
-	push     bool   // a plan is being applied
-	void     bool   // the event does not count
-	sick     string // the component of which most instances are sick
+	Reason   i18n.Text // "" if nothing holds it
+	question bool      // a user must answer
+	outage   bool      // too many machines are silent
+	push     bool      // a plan is being applied
+	void     bool      // the event does not count
+	sick     string    // the component of which most instances are sick
 }
 
 // Holds returns what keeps a rule from running if its event occurred now.
@@ -56,7 +56,7 @@ func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 }
 
 // Forbids returns why a run that a rule decided earlier must not begin now; "" if it may.
-func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) string {
+func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) i18n.Text {
 	switch push := s.holdForPlan(r, instance, now, w); {
 	case s.Frozen:
 		return frozen
@@ -87,11 +87,11 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 	case rec.Asks != "":
 		return Hold{Reason: rec.Asks}
 	case r.Effect == Grows && r.Most.Set() && w.Count(r.Most.Component.Text) >= r.Most.Count:
-		return Hold{Reason: fmt.Sprintf("its limit is reached: at most %d %s", r.Most.Count, r.Most.Component.Text)}
+		return Hold{Reason: i18n.Textf("its limit is reached: at most %d %s", r.Most.Count, r.Most.Component.Text)}
 	case r.Effect == Shrinks && r.Least.Set() && w.Count(r.Least.Component.Text) <= r.Least.Count:
-		return Hold{Reason: fmt.Sprintf("its limit is reached: at least %d %s", r.Least.Count, r.Least.Component.Text)}
+		return Hold{Reason: i18n.Textf("its limit is reached: at least %d %s", r.Least.Count, r.Least.Component.Text)}
 	case !rec.Last.IsZero() && now.Before(sleep):
-		return Hold{Until: sleep, Reason: fmt.Sprintf("its sleep period is %s", time.Duration(r.SleepPeriod)*time.Second)}
+		return Hold{Until: sleep, Reason: i18n.Textf("its sleep period is %s", time.Duration(r.SleepPeriod)*time.Second)}
 	case r.Effect != Other && w.Running(key): // more runs would still change instances long after the need has ended
 		return Hold{Reason: "its last run has not ended"}
 	case r.Settled && !w.Settled(rec.Touched):
@@ -111,11 +111,11 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 }
 
 // until returns a hold that ends at a time; none if that is over.
-func until(at, now time.Time, format string, args ...any) Hold {
+func until(at, now time.Time, format i18n.Text, args ...any) Hold {
 	if !now.Before(at) {
 		return Hold{}
 	}
-	return Hold{Until: at, Reason: fmt.Sprintf(format, args...)}
+	return Hold{Until: at, Reason: i18n.Textf(format, args...)}
 }
 
 // tooEarly reports whether an event comes from a new instance, whose load says nothing yet about the need.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -87,7 +88,7 @@ type Firing struct {
 	Replace bool
 	Resize  Resize // of a rule that scales
 	// Alarm, if not "", means that nothing runs: users must be told why the rule does not repair.
-	Alarm string
+	Alarm i18n.Text
 }
 
 // World answers questions about the application at this moment.
@@ -110,7 +111,7 @@ type World interface {
 	// Running reports whether commands that the record with this key started still run, or wait for their turn.
 	Running(key string) bool
 	// RolloutHolds returns why a rollout keeps a rule with an effect from running for an instance; "" if it does not.
-	RolloutHolds(effect Effect, instance string) string
+	RolloutHolds(effect Effect, instance string) i18n.Text
 	// EngineRestarts reports whether an instance is on a silent machine that an engine brings back.
 	EngineRestarts(path string) bool
 	// Vain reports whether the rule's commands have changes, and would skip all of them.
@@ -120,9 +121,9 @@ type World interface {
 	// Pool returns the machines and the values of a rule that scales.
 	Pool(r *Rule) Pool
 	// Room returns how many of some copies of a machine are allowed, and the limit or invariant that allows no more.
-	Room(original string, copies int) (room int, limit string)
+	Room(original string, copies int) (room int, limit i18n.Text)
 	// Keeps returns the invariant that forbids the removal of a machine; "" for none.
-	Keeps(path string) string
+	Keeps(path string) i18n.Text
 }
 
 // State is the memory of the rules of one application. Its zero value is that of a new one.
@@ -154,8 +155,8 @@ type Record struct {
 	Replaced []time.Time
 	// Touched are the instances that the last run changed.
 	Touched []string
-	Repairs int    // in a row, without the instance being well in between
-	Asks    string // the question that a user must answer before it runs again; "" for none
+	Repairs int       // in a row, without the instance being well in between
+	Asks    i18n.Text // the question that a user must answer before it runs again; "" for none
 }
 
 // Clone returns an independent copy.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -19,13 +20,13 @@ type idleWorld struct {
 }
 
 func (c idleWorld) Settled(paths []string) bool                  { return !c.unsettled || len(paths) == 0 }
-func (idleWorld) RolloutHolds(Effect, string) string             { return "" }
+func (idleWorld) RolloutHolds(Effect, string) i18n.Text          { return "" }
 func (c idleWorld) EngineRestarts(string) bool                   { return false }
 func (c idleWorld) Brakes() bool                                 { return true }
 func (c idleWorld) Progress(string) Progress                     { return Progress{} }
 func (c idleWorld) Pool(*Rule) Pool                              { return Pool{} }
-func (c idleWorld) Room(_ string, n int) (int, string)           { return n, "" }
-func (c idleWorld) Keeps(string) string                          { return "" }
+func (c idleWorld) Room(_ string, n int) (int, i18n.Text)        { return n, "" }
+func (c idleWorld) Keeps(string) i18n.Text                       { return "" }
 func (c idleWorld) Calm() bool                                   { return !c.unsettled }
 func (c idleWorld) Silent() (silent, all int)                    { return c.silent, c.all }
 func (c idleWorld) Alike(string) int                             { return c.alike }
@@ -37,7 +38,7 @@ func (idleWorld) Component(string) string                        { return "Worke
 func (idleWorld) Checks(_, _ string) int                         { return 0 }
 func (idleWorld) Holding(string) bool                            { return false }
 func (idleWorld) Loaded(*Rule, Occurrence) string                { return "" }
-func (idleWorld) Protects(*Rule, Occurrence) string              { return "" }
+func (idleWorld) Protects(*Rule, Occurrence) i18n.Text           { return "" }
 func (idleWorld) Sick(string) (sick, all int)                    { return 0, 0 }
 func (idleWorld) OtherRepair(string, bool) (string, time.Time)   { return "", time.Time{} }
 

@@ -1,10 +1,10 @@
 package reaction
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -35,7 +35,7 @@ func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
 			checks = max(w.Checks(instance, rec.Event), 1)
 		}
 		if rec.InRow <= (failures-1)*checks {
-			return Hold{Reason: fmt.Sprintf("the event must be reported %d times in a row", failures)}
+			return Hold{Reason: i18n.Textf("the event must be reported %d times in a row", failures)}
 		}
 	}
 	if h := holdCommonCause(instance, rec.replaces(), w); h.Reason != "" {
@@ -78,7 +78,7 @@ func holdNew(o Occurrence, now time.Time, w World) Hold {
 func holdOutage(w World) Hold {
 	if silent, all := w.Silent(); all > 1 && 2*silent >= all {
 		const text = "%d of %d machines do not answer; that is rarely the fault of the machines"
-		return Hold{Reason: fmt.Sprintf(text, silent, all), outage: true}
+		return Hold{Reason: i18n.Textf(text, silent, all), outage: true}
 	}
 	return Hold{}
 }
@@ -94,15 +94,15 @@ func holdCommonCause(instance string, replaces bool, w World) Hold {
 
 func holdSick(component string, w World) Hold {
 	if sick, all := w.Sick(component); all > 1 && 2*sick > all {
-		return Hold{Reason: "most instances of " + component + " are sick; look for a common cause", sick: component}
+		return Hold{Reason: i18n.Textf("most instances of %s are sick; look for a common cause", component), sick: component}
 	}
 	return Hold{}
 }
 
-func sickText(h Hold) string { return "no " + h.sick + " is repaired: " + h.Reason }
+func sickText(h Hold) i18n.Text { return i18n.Textf("no %s is repaired: %s", h.sick, h.Reason) }
 
 // sickAlarm records that most instances of a component are sick. It returns the alarm the first time, otherwise "".
-func (s *State) sickAlarm(r *Rule, h Hold) string {
+func (s *State) sickAlarm(r *Rule, h Hold) i18n.Text {
 	if h.sick == "" || s.Frozen || !s.Accepted[r.Name.Text] || slices.Contains(s.Sick, h.sick) {
 		return ""
 	}
@@ -110,14 +110,19 @@ func (s *State) sickAlarm(r *Rule, h Hold) string {
 	return sickText(h)
 }
 
-// sickAlarms returns the alarms about components of which most instances are still sick.
-func (s *State) sickAlarms(w World) (list []string) {
+// SickAlarms returns the alarm of each component of which most instances are still sick; nil if there is none.
+func (s *State) SickAlarms(w World) (alarms map[string]i18n.Text) {
 	for _, component := range s.Sick {
-		if h := holdSick(component, w); h.sick != "" {
-			list = append(list, sickText(h))
+		h := holdSick(component, w)
+		if h.sick == "" {
+			continue
 		}
+		if alarms == nil {
+			alarms = map[string]i18n.Text{}
+		}
+		alarms[component] = sickText(h)
 	}
-	return list
+	return alarms
 }
 
 // Recover ends the alarms about components of which enough instances are well again. The reports of the others count

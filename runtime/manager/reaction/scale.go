@@ -2,12 +2,12 @@ package reaction
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strconv"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -35,7 +35,7 @@ type Scaling struct {
 	Needs    []Need    // the oldest first
 	High     time.Time // since when the mean is above the tolerance; zero if it is not
 	Observed int       // the change that was reported last while the rule only observes
-	Alarm    string    // that the maximum is not enough
+	Alarm    i18n.Text // that the maximum is not enough
 }
 
 // Resize is what a rule that scales does now.
@@ -44,9 +44,9 @@ type Resize struct {
 	Original string
 	Copies   int
 	Remove   string
-	Reason   string // for the change
-	Hold     Hold   // why there is none, although the number is not as wanted
-	full     bool   // no more instances are allowed
+	Reason   i18n.Text // for the change
+	Hold     Hold      // why there is none, although the number is not as wanted
+	full     bool      // no more instances are allowed
 }
 
 // Reconsider lets a rule that scales decide soon, because a value or an instance has changed.
@@ -95,7 +95,7 @@ func (s *State) resize(r *Rule, c *scaler, w World) Resize {
 	case s.Frozen:
 		return Resize{Wanted: z.Wanted, Hold: Hold{Reason: frozen}}
 	case z.Copies > 0:
-		var limit string
+		var limit i18n.Text
 		if z.Copies, limit = w.Room(z.Original, z.Copies); z.Copies == 0 {
 			return Resize{Wanted: z.Wanted, Hold: Hold{Reason: limit}, full: true}
 		}
@@ -127,13 +127,13 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 	s.Push.expire(now, w)
 	c := s.scaler(r, now, w)
 	z := s.resize(r, c, w)
-	if stopped := c.growth.Stopped; stopped != "" && stopped != s.Growth[name].Stopped {
+	if stopped := c.growth.Stopped; stopped != "" && s.Growth[name].Stopped == "" {
 		fired = append(fired, Firing{Rule: r, Alarm: stoppedText(name, stopped)})
 	}
 	if !z.full || c.High.IsZero() || !s.Accepted[name] {
 		c.Alarm = ""
 	} else if c.Alarm == "" && min(now.Sub(c.High), now.Sub(c.joined())) >= fullAlarm {
-		c.Alarm = fmt.Sprintf("rule %s cannot keep %s at %s: %s", name, c.Quantity.Text, number(c.Target), z.Hold.Reason)
+		c.Alarm = i18n.Textf("rule %s cannot keep %s at %s: %s", name, c.Quantity.Text, number(c.Target), z.Hold.Reason)
 		fired = append(fired, Firing{Rule: r, Alarm: c.Alarm})
 	}
 	change := z.Copies
@@ -142,7 +142,7 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 	}
 	if change != 0 && (s.Accepted[name] || change != c.Observed) {
 		rec := s.Records[name]
-		rec.Unused = []Occurrence{{Event: z.Reason, At: now}}
+		rec.Unused = []Occurrence{{Event: z.Reason.String(), At: now}}
 		f := s.fire(r, &rec, now)
 		f.Resize = z
 		fired = append(fired, f)
@@ -199,7 +199,7 @@ func (c *scaler) record() {
 		if c.growth.Failures < fewAdditions {
 			c.growth.Stopped = ""
 		}
-	} else if c.growth.measured(c.Mean, c.At, c.Quantity.Text+" is still "+number(c.Mean)); c.High.IsZero() {
+	} else if c.growth.measured(c.Mean, c.At, i18n.Textf("%s is still %s", c.Quantity.Text, number(c.Mean))); c.High.IsZero() {
 		c.High = c.At
 	}
 	// An instance without a value may be busy, so it counts as one at the target.
@@ -220,7 +220,7 @@ func (c *scaler) record() {
 func (c *scaler) decide() Resize {
 	// If none serves, a copy helps only against the loss of machines.
 	if c.Serving() == 0 && (c.with(Silent, Lost) == 0 || c.with(Stopped, Unresolved) > 0) {
-		return Resize{Wanted: c.Least(c.now), Hold: Hold{Reason: "no " + c.Component.Text + " serves"}}
+		return Resize{Wanted: c.Least(c.now), Hold: Hold{Reason: i18n.Textf("no %s serves", c.Component.Text)}}
 	}
 	z := c.grow()
 	if z.Copies > 0 {
@@ -228,7 +228,7 @@ func (c *scaler) decide() Resize {
 	}
 	for _, m := range c.removable() {
 		if m.broken(c.now) {
-			return Resize{Wanted: z.Wanted, Remove: m.Path, Reason: "a broken machine (" + m.Reason + ")"}
+			return Resize{Wanted: z.Wanted, Remove: m.Path, Reason: i18n.Textf("a broken machine (%s)", m.Reason)}
 		}
 	}
 	if z.Hold.Reason != "" && c.Serving() <= c.Max {
@@ -246,7 +246,7 @@ func (c *scaler) grow() Resize {
 	})
 	least := c.Least(c.now)
 	missing := least - c.count(func(m Member) bool { return m.Health != Leaving && !m.broken(c.now) })
-	z := Resize{Wanted: max(least, coming), Reason: fmt.Sprintf("its minimum of %d %s", least, c.Component.Text)}
+	z := Resize{Wanted: max(least, coming), Reason: i18n.Textf("its minimum of %d %s", least, c.Component.Text)}
 	need := c.instances(c.Mean)
 	lasts := !c.High.IsZero() && c.At.Sub(c.High) >= minEventDuration
 	if c.current() && (c.Mean > urgent*c.Target || lasts) && whole(need) > coming {
@@ -262,7 +262,7 @@ func (c *scaler) grow() Resize {
 	})
 	switch brake := c.growth.hold(); {
 	case failing >= 0: // more copies would fail in the same way
-		z.Hold.Reason = "a copy fails: " + c.Members[failing].Reason
+		z.Hold.Reason = i18n.Textf("a copy fails: %s", c.Members[failing].Reason)
 	case missing <= 0 && coming > c.Serving():
 		z.Hold.Reason = "an instance is not started yet"
 	case missing <= 0:
@@ -279,12 +279,12 @@ func (c *scaler) grow() Resize {
 }
 
 // noRoom says why the maximum is reached. Starting an instance may help more than raising it.
-func (c *scaler) noRoom() string {
+func (c *scaler) noRoom() i18n.Text {
 	idle := func(m Member) bool { return m.Health != Serving && m.Health != Starting && m.Health != Leaving }
 	if k := slices.IndexFunc(c.Members, idle); k >= 0 {
-		return fmt.Sprintf("its limit of %d includes %d out of service: %s", c.Max, c.count(idle), c.Members[k].Reason)
+		return i18n.Textf("its limit of %d includes %d out of service: %s", c.Max, c.count(idle), c.Members[k].Reason)
 	}
-	return fmt.Sprintf("its limit is reached: at most %d %s", c.Max, c.Component.Text)
+	return i18n.Textf("its limit is reached: at most %d %s", c.Max, c.Component.Text)
 }
 
 // shrink returns the removal of one machine, if fewer would have been enough for the whole window.
@@ -301,18 +301,18 @@ func (c *scaler) shrink() Resize {
 	}
 	switch pause := c.last.Add(c.window() / shrinkSteps); {
 	case c.Measured == 0 && serving <= c.Max:
-		z.Hold.Reason = "there is no value of " + c.Quantity.Text
+		z.Hold.Reason = i18n.Textf("there is no value of %s", c.Quantity.Text)
 	case len(list) == 0 && serving > z.Wanted:
 		z.Hold.Reason = "it removes no machine that the files declare"
 	case len(list) == 0 || left < z.Wanted:
 	case c.with(Leaving) > 0:
 		z.Hold.Reason = "what it removed is not gone yet"
 	case serving > c.Max:
-		z.Remove, z.Reason = list[0].Path, fmt.Sprintf("its maximum of %d %s", c.Max, c.Component.Text)
+		z.Remove, z.Reason = list[0].Path, i18n.Textf("its maximum of %d %s", c.Max, c.Component.Text)
 	case list[0].Health == Serving && list[0].Sick == 0 && c.count(func(m Member) bool { return m.Sick > 0 }) > 0:
 		z.Hold.Reason = "an instance that would stay is sick"
 	case !c.enough(left) || !c.covers(c.joined()):
-		z.Hold.Reason = fmt.Sprintf("the need must be low for %s", c.window())
+		z.Hold.Reason = i18n.Textf("the need must be low for %s", c.window())
 	case c.now.Before(pause):
 		z.Hold = Hold{Until: pause, Reason: "it removes one machine at a time"}
 	default:
@@ -331,8 +331,8 @@ func (c *scaler) enough(instances int) bool {
 		whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)
 }
 
-func (c *scaler) load() string {
-	return fmt.Sprintf("%s at %s with %d %s", c.Quantity.Text, number(c.Mean), c.Serving(), c.Component.Text)
+func (c *scaler) load() i18n.Text {
+	return i18n.Textf("%s at %s with %d %s", c.Quantity.Text, number(c.Mean), c.Serving(), c.Component.Text)
 }
 
 // whole rounds a number of instances up, but not for an error of rounding.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 )
 
@@ -19,7 +20,7 @@ type Probes interface {
 	// there is none, or if the rule removes the instance of its event.
 	Loaded(r *Rule, o Occurrence) string
 	// Protects returns why the first instance that a rule would remove must stay; "" if it may go.
-	Protects(r *Rule, o Occurrence) string
+	Protects(r *Rule, o Occurrence) i18n.Text
 	// Sick returns how many instances of a component need a repair, and how many should run.
 	Sick(component string) (sick, all int)
 	// OtherRepair returns another instance whose repair is not finished, and when that began; zero for none. With
@@ -84,7 +85,7 @@ func holdEvent(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
 		h = holdNew(o, now, w)
 	case r.Effect == Shrinks:
 		if path := w.Loaded(r, o); path != "" {
-			h.Reason = path + " does not report " + o.Event
+			h.Reason = i18n.Textf("%s does not report %s", path, o.Event)
 		}
 	}
 	h.void = h.Reason != ""
@@ -112,7 +113,7 @@ func (r *Rule) low() time.Duration {
 }
 
 // Brake returns why a removal or a repair that a rule decided earlier is not safe any more; "" if it is.
-func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w World) string {
+func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w World) i18n.Text {
 	h := holdEvent(r, cause, now, w)
 	switch {
 	case h.Reason != "":
