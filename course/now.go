@@ -234,7 +234,7 @@ func recovered(n Now, a []string) bool {
 // ruleRan requires that a rule ran the command without an error. A rule that only observes runs nothing.
 func ruleRan(n Now, a []string) bool {
 	for e := range n.Run.entries {
-		if e.Kind == trace.Operation && !e.Problem && strings.HasPrefix(e.Text, "command "+a[0]+", run by "+manager.FromRule.String()+" ") { // manager.CommandEnded
+		if !e.Problem && e.Run.Command == a[0] && e.Run.Origin == manager.FromRule.String() {
 			return true
 		}
 	}

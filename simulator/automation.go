@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -18,14 +19,18 @@ func (w *World) react(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.RuleRan:
 		w.ruleRan(e)
-		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words()})
+		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words()})
 	case manager.Alarm:
-		w.note(trace.Entry{Kind: trace.Note, Text: e.Words(), Problem: true})
+		w.note(trace.Entry{Kind: trace.Note, Words: e.Words(), Problem: true})
 	case manager.CommandBegan:
 		w.commandBegan(e)
 	case manager.CommandEnded:
 		w.commandEnded(e)
-		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words(), Problem: e.Error != ""})
+		run := trace.Run{Command: e.Command, Origin: e.Origin.String()}
+		if !e.Skipped {
+			run.Failure = e.Error
+		}
+		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Error != "", Run: run})
 	case manager.Requested:
 		w.record(e)
 		w.requested(e.Op)
@@ -47,7 +52,7 @@ func (w *World) errand(n uint64) {
 	done := manager.OutsideDone{App: w.app, ID: e.ID}
 	switch {
 	case e.File != "" && !command.Writable(e.File):
-		done.Error = "write " + e.File + ": " + command.ErrForbiddenFile.Error()
+		done.Error = i18n.Textf("write %s: %s", e.File, command.ErrForbiddenFile)
 	case e.Kind != manager.CheckFile:
 		w.note(trace.Entry{
 			Kind: trace.Operation,

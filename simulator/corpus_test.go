@@ -115,7 +115,7 @@ func TestCorpusRules(t *testing.T) {
 		play(t, w, strings.Repeat("raise event-1 at /front\nrun 5s\n", 3))
 		var ran []string
 		for _, c := range m.list {
-			ran = append(ran, c.Command+c.Error)
+			ran = append(ran, c.Command+c.Error.String())
 		}
 		if got := strings.Join(ran, " "); got != want {
 			t.Errorf("%s runs %q, want %q", name, got, want)

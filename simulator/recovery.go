@@ -3,7 +3,6 @@ package simulator
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model"
@@ -129,10 +128,8 @@ func (w *World) trouble(i *property.Instance) string {
 	case c != nil && (c.box.power == off || c.box.power == gone):
 		return "its machine is dead"
 	case w.sick(i.Path):
-		for _, alarm := range w.Automation().Alarms {
-			if strings.HasPrefix(alarm, "no "+i.Declared.Component+" is repaired") {
-				return "it needs a restart, but " + alarm
-			}
+		if alarm := w.Automation().Unrepaired[i.Declared.Component]; alarm != "" {
+			return "it needs a restart, but " + alarm.String()
 		}
 		return "it needs a restart, and does not get one"
 	}

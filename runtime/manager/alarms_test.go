@@ -75,7 +75,7 @@ func (d *alarmTester) take(ev fsm.Event) {
 				d.wake = d.now.Add(e.After)
 			}
 		case manager.Alarm:
-			d.alarms = append(d.alarms, e.Text)
+			d.alarms = append(d.alarms, e.Text.String())
 		case manager.Notify:
 			d.sent[e.Channel] = append(d.sent[e.Channel], e)
 			answer(e.ID, e.Channel)

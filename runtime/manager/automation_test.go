@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
@@ -56,7 +55,7 @@ func (d *tester) ended() string {
 				}
 			}
 			if e.Error != "" {
-				text += i18n.Textf(": %s", e.Error)
+				text += ": " + e.Error.String()
 			}
 			list = append(list, text)
 		case manager.RuleRan:

@@ -56,10 +56,10 @@ func (a *app) ruleStatus(r *reaction.Rule, now time.Time, w world) RuleStatus {
 			continue
 		}
 		if rec.Asks != "" {
-			if s.Asks == nil {
-				s.Asks, s.AskTexts = map[string]string{}, map[string]i18n.Text{}
+			if s.AskTexts == nil {
+				s.AskTexts = map[string]i18n.Text{}
 			}
-			s.Asks[of], s.AskTexts[of] = rec.Asks.String(), rec.Asks
+			s.AskTexts[of] = rec.Asks
 		}
 		if rec.Last.After(s.Last) {
 			s.Last, s.Observed = rec.Last, !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
@@ -75,10 +75,9 @@ func (a *app) ruleStatus(r *reaction.Rule, now time.Time, w world) RuleStatus {
 		w.scaleStatus(r, &s)
 	}
 	if stopped := a.auto.rules.Growth[s.Name].Stopped; stopped != "" {
-		s.Asks, s.AskTexts = map[string]string{"": stopped.String()}, map[string]i18n.Text{"": stopped}
+		s.AskTexts = map[string]i18n.Text{"": stopped}
 	}
-	s.Hold = s.HoldText.String()
-	return s
+	return s.Completed()
 }
 
 // Words describes the reaction of a rule.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model/command"
@@ -32,7 +33,7 @@ func (m *Manager) notify(ctx context.Context, e manager.Notify) {
 				m.noteExecuted(e.App, e.ID)
 			}
 			if !errors.Is(err, errNoReceiver) {
-				done.Error = words(err)
+				done.Error = i18n.FromError(err)
 			}
 		}
 		if ctx.Err() == nil { // otherwise the next process sends them

@@ -174,12 +174,15 @@ func (m *Manager) notice(e fsm.Effect) {
 		m.answered(e)
 		m.feed.Publish(feed.Event{What: feed.Finished, App: e.App, Path: e.Path, Cause: string(e.Outcome), Text: e.Reason, Op: e.ID})
 	case manager.RuleRan:
-		m.feed.Publish(feed.Event{What: feed.Ruled, App: e.App, Text: e.Words(), Op: e.ID})
+		m.feed.Publish(feed.Event{What: feed.Ruled, App: e.App, Text: e.Words().String(), Op: e.ID})
 	case manager.Alarm:
-		m.feed.Publish(feed.Event{What: feed.Alarm, App: e.App, Text: e.Words()})
+		m.feed.Publish(feed.Event{What: feed.Alarm, App: e.App, Text: e.Words().String()})
 		m.log.Warn("alarm", "app", e.App, "cause", e.Text)
 	case manager.CommandEnded:
-		m.feed.Publish(feed.Event{What: feed.Executed, App: e.App, Cause: e.Error, Text: e.Words(), Op: e.ID})
+		m.feed.Publish(feed.Event{
+			What: feed.Executed, App: e.App, Cause: e.Error.String(), Text: e.Words().String(), Op: e.ID,
+			Command: e.Command, Origin: e.Origin.String(),
+		})
 	case manager.RolloutChanged:
 		if e.Rollout.State == manager.RolloutAborted { // the way back replaces this state before clients can read it
 			m.feed.Publish(feed.Event{What: feed.Aborted, App: e.App, Cause: e.Rollout.Reason, Text: e.Words(), Op: e.ID})

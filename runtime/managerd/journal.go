@@ -163,16 +163,16 @@ func history(s eventloop.Step) []store.Record {
 		case manager.RolloutChanged:
 			add("rollout", e.App, "", e.ID, e.Words())
 		case manager.RuleRan:
-			add("rule", e.App, e.Instance, e.ID, e.Words())
+			add("rule", e.App, e.Instance, e.ID, e.Words().String())
 		case manager.TakeoverNote:
 			add(TakeoverRecord, e.App, "", "", e.Text)
 		case manager.Alarm:
-			add("rule", e.App, "", "", e.Words())
+			add("rule", e.App, "", "", e.Words().String())
 		case manager.CommandEnded:
 			for _, l := range e.Lines {
 				add("instruction", e.App, "", e.ID, l.String())
 			}
-			add("command", e.App, "", e.ID, e.Words()).Run = e.Run()
+			add("command", e.App, "", e.ID, e.Words().String()).Run = e.Run()
 		case manager.AppChanged:
 			add("application", e.App, "", e.ID, e.Kind.String()+" "+e.Reason)
 		case manager.TemplateChanged:

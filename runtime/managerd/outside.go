@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -24,7 +25,7 @@ func (m *Manager) outside(ctx context.Context, e manager.Outside) {
 		if ctx.Err() != nil { // the next process executes it again
 			return
 		}
-		m.loop.Post(manager.OutsideDone{App: e.App, ID: e.ID, Error: words(err)})
+		m.loop.Post(manager.OutsideDone{App: e.App, ID: e.ID, Error: i18n.FromError(err)})
 	})
 }
 

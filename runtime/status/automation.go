@@ -14,17 +14,16 @@ import (
 
 // Automation is what an application does by itself, for users. It is immutable.
 type Automation struct {
-	Scripts []model.Script      `json:"scripts,omitempty"`
-	Frozen  bool                `json:"frozen,omitempty"` // no rule runs
-	Rules   []RuleStatus        `json:"rules,omitempty"`  // by name
-	Jobs    []JobStatus         `json:"jobs,omitempty"`
-	Runs    []CommandStatus     `json:"runs,omitempty"`   // those that run or wait for their turn
-	Alarms  []string            `json:"alarms,omitempty"` // those whose cause lasts
-	Limits  operation.SetLimits `json:"limits,omitzero"`
-	Probes  []ProbeStatus       `json:"probes,omitempty"` // by component
+	Scripts    []model.Script      `json:"scripts,omitempty"`
+	Frozen     bool                `json:"frozen,omitempty"` // no rule runs
+	Rules      []RuleStatus        `json:"rules,omitempty"`  // by name
+	Jobs       []JobStatus         `json:"jobs,omitempty"`
+	Runs       []CommandStatus     `json:"runs,omitempty"`   // those that run or wait for their turn
+	AlarmTexts []i18n.Text         `json:"alarms,omitempty"` // those whose cause lasts
+	Limits     operation.SetLimits `json:"limits,omitzero"`
+	Probes     []ProbeStatus       `json:"probes,omitempty"` // by component
 
-	// AlarmTexts are the Alarms as values. Read them with AlarmWords.
-	AlarmTexts []i18n.Text `json:"-" i18n:"Alarms"`
+	Alarms []string `json:"-"` // AlarmTexts in English
 	// Unrepaired has the alarm of each component that is not repaired because most of its instances are sick.
 	Unrepaired map[string]i18n.Text `json:"-"`
 }
@@ -73,19 +72,19 @@ type RuleStatus struct {
 	Event time.Time `json:"event,omitzero"`
 	// Result is that of its last command; missing if none has ended.
 	Result Result `json:"result,omitzero"`
-	// Hold is why it would not run now; "" if it would. Until is when that ends; zero if no time ends it.
-	Hold  string    `json:"hold,omitempty"`
-	Until time.Time `json:"until,omitzero"`
-	// Asks are the questions that a user must answer before it continues, by instance; "" for the whole rule.
-	Asks map[string]string `json:"asks,omitempty"`
+	// HoldText is why it would not run now; "" if it would. Until is when that ends; zero if no time ends it.
+	HoldText i18n.Text `json:"hold,omitempty"`
+	Until    time.Time `json:"until,omitzero"`
+	// AskTexts are the questions that a user must answer before it continues, by instance; "" for the whole rule.
+	AskTexts map[string]i18n.Text `json:"asks,omitempty"`
 	// Scale is set for a rule that scales a component.
 	Scale *ScaleStatus `json:"scale,omitempty"`
 	// Observed says that the rule only observed at its last run, so that no command ran.
 	Observed bool `json:"observed,omitempty"`
 
-	// Hold and Asks as values. Read them with HoldWords and AskWords.
-	HoldText i18n.Text            `json:"-" i18n:"Hold"`
-	AskTexts map[string]i18n.Text `json:"-" i18n:"Asks"`
+	// HoldText and AskTexts in English.
+	Hold string            `json:"-"`
+	Asks map[string]string `json:"-"`
 }
 
 // HoldWords returns Hold for users.

@@ -79,12 +79,11 @@ type CommandRun struct {
 
 // Result is how the last command of a rule or a job ended.
 type Result struct {
-	Command string    `json:"command"`
-	At      time.Time `json:"at"`
-	Ending  Ending    `json:"ending"`
-	Reason  string    `json:"reason,omitempty"` // why it failed or was skipped
-	// ReasonText is Reason as a value. Read it with ReasonWords.
-	ReasonText i18n.Text `json:"-" i18n:"Reason"`
+	Command    string    `json:"command"`
+	At         time.Time `json:"at"`
+	Ending     Ending    `json:"ending"`
+	ReasonText i18n.Text `json:"reason,omitempty"` // why it failed or was skipped
+	Reason     string    `json:"-"`                // ReasonText in English
 }
 
 // ReasonWords returns Reason for users.

@@ -3,14 +3,12 @@ package explore
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan/visit"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
-	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/simulator/visitor"
 )
 
@@ -241,11 +239,8 @@ func (r *run) judge() {
 func (r *run) summarize() {
 	r.scaled = r.world.Scaled()
 	for e := range r.world.Trace().Since(0) {
-		if e.Kind != trace.Operation || !e.Problem {
-			continue
-		}
-		if _, reason, failed := strings.Cut(e.Text, ", failed: "); failed {
-			r.failures = union(r.failures, reason)
+		if e.Run.Failure != "" {
+			r.failures = union(r.failures, e.Run.Failure.String())
 		}
 	}
 	for _, rule := range r.world.Automation().Rules {

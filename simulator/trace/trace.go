@@ -42,6 +42,15 @@ type Entry struct {
 	Problem bool          // something failed
 	// Words is Text as a value that can be translated. An entry that is added needs one of the two.
 	Words i18n.Text
+	// Run is set for the end of a command. Trace files do not have it.
+	Run Run
+}
+
+// Run is a command that has ended.
+type Run struct {
+	Command string
+	Origin  string    // see status.Origin
+	Failure i18n.Text // "" if it has succeeded or was skipped
 }
 
 // record is a stored Entry, with less than half of its size.
@@ -56,6 +65,7 @@ type record struct {
 type class struct {
 	kind, from, to string
 	problem        bool
+	run            Run
 }
 
 // chunk is the number of entries in one allocation, so that a long trace grows without copying.
@@ -79,7 +89,7 @@ func (t *Trace) Add(e Entry) {
 		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunk), chunk/4)))
 	}
 	last := len(t.chunks) - 1
-	t.chunks[last] = append(t.chunks[last], record{e.At, e.Path, e.Words, t.shared(class{e.Kind, e.From, e.To, e.Problem})})
+	t.chunks[last] = append(t.chunks[last], record{e.At, e.Path, e.Words, t.shared(class{e.Kind, e.From, e.To, e.Problem, e.Run})})
 	t.n++
 }
 
@@ -112,7 +122,7 @@ func (t *Trace) At(i int) Entry {
 	r := &t.chunks[i/chunk][i%chunk]
 	return Entry{
 		Seq: i, At: r.at, Kind: r.kind, Path: r.path, From: r.from, To: r.to,
-		Text: r.words.String(), Words: r.words, Problem: r.problem,
+		Text: r.words.String(), Words: r.words, Problem: r.problem, Run: r.run,
 	}
 }
 

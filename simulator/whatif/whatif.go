@@ -205,8 +205,7 @@ func silenced(without, with []manager.Status) map[string]Effect {
 // consequence of the change, not its refusal.
 func refusal(t *trace.Trace, from int) string {
 	for e := range t.Since(from) {
-		by := func(o manager.Origin) bool { return strings.Contains(e.Text, ", run by "+o.String()+" ") } // manager.CommandEnded
-		if e.Kind == trace.Operation && e.Problem && !by(manager.FromRule) && !by(manager.FromSchedule) && !by(manager.FromCommand) {
+		if e.Kind == trace.Operation && e.Problem && (e.Run.Origin == "" || e.Run.Origin == manager.FromUser.String()) {
 			return e.Text
 		}
 	}

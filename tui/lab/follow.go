@@ -79,7 +79,9 @@ func EntryOf(e feed.Event) (trace.Entry, bool) {
 			return trace.Entry{Kind: trace.Fault, Text: text}, true
 		}
 		if e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Aborted {
-			return trace.Entry{Kind: trace.Operation, Text: e.Text, Problem: e.Cause != ""}, true
+			var run trace.Run
+			run.Command, run.Origin = e.Run()
+			return trace.Entry{Kind: trace.Operation, Text: e.Text, Problem: e.Cause != "", Run: run}, true
 		}
 		return trace.Entry{Kind: trace.Note, Text: e.Text, Problem: e.What == feed.Alarm}, e.What == feed.Alarm || e.What == feed.Said && e.Machine == ""
 	case e.What == feed.Finished:

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/model/command"
@@ -46,9 +45,10 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 	if err := c.Operate(ctx, op); err != nil {
 		return run, err
 	}
+	failed := false
 	err = c.Events(ctx, api.EventQuery{Since: st.Revision, Each: true}, func(e feed.Event) error {
-		if e.What == feed.Executed && strings.HasPrefix(e.Text, "command "+op.Command+", run by "+status.FromUser.String()) {
-			run.ID = e.Op
+		if name, origin := e.Run(); name == op.Command && origin == status.FromUser.String() {
+			run.ID, failed = e.Op, e.Cause != ""
 			return errEnough
 		}
 		return nil
@@ -57,11 +57,9 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 		return run, err
 	}
 	all, err := List(ctx, c, api.GetHistory, api.HistoryQuery{})
-	failed := false
 	for r := range slices.Values(all) {
 		if r.Operation == run.ID && (r.Kind == instructionKind || r.Kind == commandKind) {
 			run.Lines = append(run.Lines, r.Text)
-			failed = r.Kind == commandKind && strings.Contains(r.Text, ", failed: ")
 		}
 	}
 	if err == nil && failed {

@@ -54,6 +54,9 @@ type Event struct {
 	Failure  *lifecycle.Failure `json:"failure,omitempty"`
 	Op       string             `json:"op,omitempty"` // the operation that caused it
 	Text     string             `json:"msg,omitempty"`
+	// Command is the command that has ended, and Origin says who ran it: user, rule, schedule or command.
+	Command string `json:"command,omitempty"`
+	Origin  string `json:"origin,omitempty"`
 }
 
 func (e *Event) instance() bool { return e.Path != "" }

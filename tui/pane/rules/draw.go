@@ -64,8 +64,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 
 func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
 	a := p.automation()
-	for _, text := range a.Alarms {
-		note := t.Say(manager.Alarm{Text: text}.Words())
+	for _, text := range a.AlarmWords() {
+		note := t.Say(manager.Alarm{Text: text}.Words().String())
 		rows = append(rows, row{sign: t.Glyphs().Problem, role: theme.Severe, note: note})
 	}
 	for _, r := range a.Rules {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
@@ -139,7 +140,7 @@ func observerHint(r manager.RuleStatus) string {
 
 func writeAlarms(w io.Writer, of appdir.Selector, alarms []string) {
 	for _, text := range alarms {
-		fmt.Fprintln(w, manager.Alarm{Text: of.Complete(text)}.Words())
+		fmt.Fprintln(w, manager.Alarm{Text: i18n.Pending(of.Complete(text))}.Words())
 	}
 }
 
