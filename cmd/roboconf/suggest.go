@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/near"
 )
 
@@ -64,10 +64,10 @@ func unknown(root *cobra.Command, word string) error {
 		}
 	}
 	if len(similar) == 0 {
-		return fmt.Errorf("open %s: no such folder or command; see roboconf help", word)
+		return i18n.Errorf("open %s: no such folder or command; see roboconf help", word)
 	}
-	return fmt.Errorf("open %s: no such folder or command; did you mean roboconf %s?", word,
-		strings.Join(similar, " or roboconf "))
+	return i18n.Errorf("open %s: no such folder or command; did you mean roboconf %s?", word,
+		i18n.Join(" or roboconf ", i18n.RawAll(similar)...))
 }
 
 // rootArguments accepts one folder. A first word that is no folder was meant as a command.
@@ -79,20 +79,21 @@ func rootArguments(root *cobra.Command, args []string) error {
 		return unknown(root, args[0])
 	}
 	if len(args) > 1 {
-		return fmt.Errorf("the workbench opens one folder; for a command, put it first: roboconf COMMAND %s", args[0])
+		return i18n.Errorf("the workbench opens one folder; for a command, put it first: roboconf COMMAND %s", args[0])
 	}
 	return nil
 }
 
 // flagError adds advice to an error in the flags of a command.
 func flagError(cmd *cobra.Command, err error) error {
-	advice := fmt.Sprintf("see %s --help", cmd.CommandPath())
+	advice := i18n.Textf("see %s --help", cmd.CommandPath())
 	if invalid, is := errors.AsType[*pflag.InvalidValueError](err); is && errors.Is(err, strconv.ErrRange) {
-		return fmt.Errorf("--%s %s: the number is out of range; %s", invalid.GetFlag().Name, invalid.GetValue(), advice)
+		return i18n.Errorf("--%s %s: the number is out of range; %s", invalid.GetFlag().Name, invalid.GetValue(),
+			advice)
 	}
 	missing, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
-		return fmt.Errorf("%w; %s", err, advice)
+		return i18n.Errorf("%w; %s", err, advice)
 	}
 	if before := cmd.Flags().Args(); len(before) > 0 && !cmd.HasParent() {
 		if err := rootArguments(cmd, before[:1]); err != nil {
@@ -103,9 +104,9 @@ func flagError(cmd *cobra.Command, err error) error {
 	if cmd.Name() == "up" && (typed == "at" || typed == "to") {
 		advice = "up runs on this host; for an environment, use roboconf push --to ENVIRONMENT"
 	} else if name := similarFlag(cmd, typed); name != "" {
-		advice = "did you mean --" + name + "?"
+		advice = i18n.Textf("did you mean --%s?", name)
 	}
-	return fmt.Errorf("%w; %s", err, advice)
+	return i18n.Errorf("%w; %s", err, advice)
 }
 
 // similarFlag returns the flag of a command that an unknown one may stand for; "" if there is none.

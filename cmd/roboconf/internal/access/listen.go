@@ -2,7 +2,6 @@ package access
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -59,7 +59,7 @@ func listenAs(
 	cmd *cobra.Command, s cli.Streams, h *reach.Host, q api.ListenSettings, args []string,
 ) (l api.Listening, _ error) {
 	if len(args) == 0 && q != (api.ListenSettings{}) {
-		return l, errors.New("give the address too, such as 127.0.0.1:8181")
+		return l, i18n.Errorf("give the address too, such as 127.0.0.1:8181")
 	}
 	d, err := h.SiteToChange(cmd, s)
 	switch {
@@ -68,7 +68,7 @@ func listenAs(
 	case len(args) == 0:
 		return client.Get(cmd.Context(), d.Client, api.GetListen, api.None{})
 	case args[0] != "off" && d.Environment != "":
-		return l, fmt.Errorf("set %s in %s, then run %s", config.KeyListen,
+		return l, i18n.Errorf("set %s in %s, then run %s", config.KeyListen,
 			config.Path(config.Environments, d.Environment), d.Selector().Apply())
 	case args[0] != "off":
 		q.Listen = args[0]
@@ -86,13 +86,13 @@ func writeListening(s cli.Streams, l api.Listening, format string) (err error) {
 	case format == "json":
 		return cli.WriteJSON(s.Out, l, "")
 	case l.Problem != "":
-		return fmt.Errorf("the manager cannot listen, and keeps trying: %s", l.Problem)
+		return i18n.Errorf("the manager cannot listen, and keeps trying: %s", l.Problem)
 	case format == "pem" && l.PEM == "":
-		return errors.New("the manager uses no certificate of its own")
+		return i18n.Errorf("the manager uses no certificate of its own")
 	case format == "pem":
 		_, err = fmt.Fprint(s.Cleaned().Out, l.PEM)
 	case l.Address == "":
-		s.Tell("the manager listens on no port")
+		s.Say("the manager listens on no port")
 	default:
 		_, err = fmt.Fprintln(s.Out, s.Clean(l.Address))
 		sayFingerprint(s, l.Fingerprint)

@@ -4,7 +4,6 @@ package access
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -92,7 +92,7 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 				err = reach.Logins.Remove(n)
 			}
 			if errors.Is(err, secret.ErrNone) {
-				return fmt.Errorf("there is no login for %s here; run this where you logged in", n.Environment)
+				return i18n.Errorf("there is no login for %s here; run this where you logged in", n.Environment)
 			} else if err == nil {
 				s.Say("logged out of %s", n.Environment)
 			}
@@ -107,9 +107,9 @@ func LogoutCommand(s cli.Streams) *cobra.Command {
 func namedByFlags(cmd *cobra.Command) (remote.Named, error) {
 	n := reach.NamedBy(cmp.Or(reach.SiteFlag(cmd).Value.String(), appdir.Current()))
 	if n.Environment = cmd.Flags().Lookup("at").Value.String(); n.Environment == "" {
-		return n, errors.New("name the environment with --at")
+		return n, i18n.Errorf("name the environment with --at")
 	} else if n.Name != "" {
-		return n, fmt.Errorf("%s is not the folder of an application", n.Name)
+		return n, i18n.Errorf("%s is not the folder of an application", n.Name)
 	}
 	return n, nil
 }

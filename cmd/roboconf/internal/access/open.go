@@ -2,7 +2,6 @@ package access
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -35,7 +35,8 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args: cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) > 0 && !strings.HasPrefix(args[0], "/") {
-				return fmt.Errorf("%q names no application; name one, then at most one instance, such as /vm/server", args[0])
+				return i18n.Errorf("%q names no application; name one, then at most one instance, such as /vm/server",
+					args[0])
 			}
 			return o.run(cmd.Context(), s, h, strings.Join(args, ""))
 		},
@@ -59,7 +60,7 @@ func wordsOf[T ~string](values []T) (words []string) {
 
 func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
 	if views := wordsOf(api.ConsoleViews()); o.view != "" && !slices.Contains(views, o.view) {
-		return fmt.Errorf("unknown view %q: use one of %s", o.view, strings.Join(views, ", "))
+		return i18n.Errorf("unknown view %q: use one of %s", o.view, strings.Join(views, ", "))
 	}
 	d, err := h.Site(ctx, o.site)
 	if err == nil && path != "" {
@@ -78,12 +79,12 @@ func (o openOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 	}
 	sayFingerprint(s, link.Fingerprint)
 	if !o.print && cli.Browse(url) != nil {
-		s.Tell("no browser could be started: open the link yourself; it works once, within 10 minutes")
+		s.Say("no browser could be started: open the link yourself; it works once, within 10 minutes")
 	}
 	if tunnel == nil {
 		return nil
 	}
-	s.Tell("the console is reached through a tunnel until you press Ctrl-C")
+	s.Say("the console is reached through a tunnel until you press Ctrl-C")
 	if err := tunnel.Wait(); ctx.Err() == nil {
 		return err
 	}
@@ -97,7 +98,7 @@ func (o openOptions) link(
 	q := api.LinkRequest{Role: roleOf(o.role), Tunnel: d.Remote != nil && !o.direct}
 	if d.Remote != nil && o.direct {
 		if l, err := client.Get(ctx, d.Client, api.GetListen, api.None{}); err == nil && l.Listen == "" {
-			return link, nil, errors.New("the manager has no port: set manager.listen in the environment, and push")
+			return link, nil, i18n.Errorf("the manager has no port: set manager.listen in the environment, and push")
 		}
 	}
 	if link, err = client.Get(ctx, d.Client, api.PostLink, q); err != nil || !q.Tunnel {
@@ -111,6 +112,6 @@ func (o openOptions) link(
 
 func sayFingerprint(s cli.Streams, fingerprint string) {
 	if fingerprint != "" {
-		s.Tell("the manager made its own certificate, so browsers warn; its fingerprint is %s", fingerprint)
+		s.Say("the manager made its own certificate, so browsers warn; its fingerprint is %s", fingerprint)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -45,7 +46,7 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // showSecret prints the value of the secret that the arguments select; without arguments, what they can select.
 func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
-	const none = "no secret was generated; that happens at the first recipe that needs one"
+	const none i18n.Text = "no secret was generated; that happens at the first recipe that needs one"
 	if len(args) == 0 {
 		if len(all) == 0 {
 			s.Say(none)
@@ -60,11 +61,11 @@ func showSecret(s cli.Streams, all []api.GeneratedSecret, args []string) error {
 	})
 	switch what := shellword.Join(args...); {
 	case len(all) == 0:
-		return fmt.Errorf("find the secret of %s: %s", what, none)
+		return i18n.Errorf("find the secret of %s: %s", what, none)
 	case len(found) == 0:
-		return fmt.Errorf("%s has no generated secret; there are:\n  %s", what, strings.Join(secretNames(all), "\n  "))
+		return i18n.Errorf("%s has no generated secret; there are:\n  %s", what, strings.Join(secretNames(all), "\n  "))
 	case len(found) > 1:
-		return fmt.Errorf("%s has several secrets; name one:\n  %s", what, strings.Join(secretNames(found), "\n  "))
+		return i18n.Errorf("%s has several secrets; name one:\n  %s", what, strings.Join(secretNames(found), "\n  "))
 	}
 	_, err := fmt.Fprintln(s.Out, found[0].Value)
 	return err

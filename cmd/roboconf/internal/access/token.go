@@ -66,10 +66,10 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if format == "json" {
 				return cli.WriteJSON(s.Out, c, "")
 			}
-			s.Tell("the token %s has the role %s at %s until %s; it is not shown again",
+			s.Say("the token %s has the role %s at %s until %s; it is not shown again",
 				c.Name, c.Role, c.Address, c.Expires.Local().Format(time.DateTime))
 			if strings.HasPrefix(c.Address, "http:") {
-				s.Tell("only the host of the manager reaches that address; see roboconf manage listen --help")
+				s.Say("only the host of the manager reaches that address; see roboconf manage listen --help")
 			}
 			sayFingerprint(s, c.Fingerprint)
 			_, err = fmt.Fprintln(s.Out, c.Secret)
@@ -102,7 +102,7 @@ func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			case format == "json":
 				return cli.WriteJSON(s.Out, list, "")
 			case len(list) == 0:
-				s.Tell("there is no token")
+				s.Say("there is no token")
 				return nil
 			}
 			return writeTokens(s, list)
@@ -115,17 +115,18 @@ func tokenListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 func writeTokens(s cli.Streams, list []api.Token) error {
 	table := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NAME\tKIND\tROLE\tAPPLICATION\tSESSIONS\tEXPIRES")
+	fmt.Fprintln(table, strings.Join(s.Texts("NAME", "KIND", "ROLE", "APPLICATION", "SESSIONS", "EXPIRES"), "\t"))
 	for _, t := range list {
-		kind, expires := "token", t.Expires.Local().Format(time.DateTime)
+		kind, expires := s.Text("token"), t.Expires.Local().Format(time.DateTime)
 		if t.Link {
-			kind = "link"
+			kind = s.Text("[[token]]link")
 		}
 		if time.Now().After(t.Expires) {
-			expires += " (expired)"
+			expires = s.Text("%s (expired)", expires)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n",
-			s.Clean(t.Name), kind, s.Clean(string(t.Role)), s.Clean(cmp.Or(t.Application, "all")), t.Sessions, expires)
+			s.Clean(t.Name), kind, s.Clean(string(t.Role)), s.Clean(cmp.Or(t.Application,
+				s.Text("[[applications]]all"))), t.Sessions, expires)
 	}
 	return table.Flush()
 }
@@ -141,7 +142,7 @@ func tokenRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				err = client.Post(cmd.Context(), d.Client, api.PostTokenRemoval, api.NamesRequest{Names: args})
 			}
 			if err == nil {
-				s.Tell("no more access for %s", strings.Join(args, ", "))
+				s.Say("no more access for %s", strings.Join(args, ", "))
 			}
 			return err
 		},

@@ -111,7 +111,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // writeUses prints how the application in a folder uses a host.
 func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 	if len(uses) == 0 {
-		s.Tell("%s does not use this host: it needs no permission", folder)
+		s.Say("%s does not use this host: it needs no permission", folder)
 	}
 	for _, u := range uses {
 		fmt.Fprintln(s.Out, locale.Say(s.Language(), u.String()))

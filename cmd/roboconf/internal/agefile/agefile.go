@@ -3,14 +3,15 @@ package agefile
 
 import (
 	"errors"
-	"fmt"
 	"io"
 
 	"filippo.io/age"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ErrEncrypted reports that a file needs a passphrase.
-var ErrEncrypted = errors.New("it is encrypted")
+var ErrEncrypted = i18n.Errorf("it is encrypted")
 
 // workFactor is the logarithm of the cost of scrypt. It needs 256 MiB; tests lower it.
 var workFactor = 18
@@ -45,14 +46,14 @@ func Decrypt(file io.ReaderAt, size int64, passphrase string) (open func() io.Re
 	case encrypted && passphrase == "":
 		return nil, ErrEncrypted
 	case !encrypted && passphrase != "":
-		return nil, errors.New("it is not encrypted, but a passphrase was given")
+		return nil, i18n.Errorf("it is not encrypted, but a passphrase was given")
 	case encrypted:
 		key, _ := age.NewScryptIdentity(passphrase) // it only refuses an empty one
 		key.SetMaxWorkFactor(20)
 		if file, size, err = age.DecryptReaderAt(file, size, key); errors.As(err, new(*age.NoIdentityMatchError)) {
-			return nil, errors.New("the passphrase is wrong")
+			return nil, i18n.Errorf("the passphrase is wrong")
 		} else if err != nil {
-			return nil, fmt.Errorf("it is truncated or damaged: %w", err)
+			return nil, i18n.Errorf("it is truncated or damaged: %w", err)
 		}
 	}
 	return func() io.Reader { return io.NewSectionReader(file, 0, size) }, nil

@@ -3,6 +3,7 @@ package appdir
 import (
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 )
@@ -20,9 +21,10 @@ func KindNames(separator string) string {
 	return strings.Join(names, separator)
 }
 
-func EnvironmentsOf(dir string) string {
+// EnvironmentsOf names the environments of an application, for an error.
+func EnvironmentsOf(dir string) i18n.Text {
 	if list := environment.List(dir); list != nil {
-		return "there are " + strings.Join(list, ", ")
+		return i18n.Textf("there are %s", strings.Join(list, ", "))
 	}
-	return "its folder has none; to add one: " + AddCommand(dir, "NAME")
+	return i18n.Textf("its folder has none; to add one: %s", AddCommand(dir, "NAME"))
 }

@@ -2,12 +2,12 @@
 package appdir
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
@@ -75,14 +75,15 @@ func IsRegular(file string) bool {
 func CheckFolder(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
-		return fmt.Errorf("open %s: %w", dir, cli.Cause(err))
+		return i18n.Errorf("open %s: %w", dir, cli.Cause(err))
 	}
 	if !info.IsDir() {
-		advice := "use the folder that contains descriptor/ and graph/"
+		advice := i18n.Text("use the folder that contains descriptor/ and graph/")
 		if ext := filepath.Ext(dir); ext == ".yaml" || ext == ".yml" {
-			advice = "if it is a Compose file, create the model of its project: roboconf init --from " + shellword.File(dir)
+			advice = i18n.Textf("if it is a Compose file, create the model of its project: roboconf init --from %s",
+				shellword.File(dir))
 		}
-		return fmt.Errorf("open %s: it is a file; %s", dir, advice)
+		return i18n.Errorf("open %s: it is a file; %s", dir, advice)
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/rule"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -23,7 +22,7 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 		return
 	}
 	if name, found := ruleReading(scripts, event); found {
-		s.Tell("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
+		s.Say("warning: the rule %s reads %s from the results of probes, so raising it changes nothing", name, event)
 		return
 	}
 	candidates, hint := awaited, ""
@@ -34,12 +33,12 @@ func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
 	if similar := near.Names(event, candidates); len(similar) > 0 {
 		hint = "; " + diag.DidYouMean(similar).In(s.Language())
 	} else if len(awaited) > 0 {
-		hint = "; " + locale.In(s.Language(), awaitedText, strings.Join(awaited, ", "))
+		hint = "; " + s.Text(awaitedText, strings.Join(awaited, ", "))
 	}
 	if known {
-		s.Tell("warning: no rule waits for the event %s%s", event, hint)
+		s.Say("warning: no rule waits for the event %s%s", event, hint)
 	} else {
-		s.Tell("warning: no rule or probe knows the event %s, so nothing happens%s", event, hint)
+		s.Say("warning: no rule or probe knows the event %s, so nothing happens%s", event, hint)
 	}
 }
 

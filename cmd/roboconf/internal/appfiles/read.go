@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
@@ -35,7 +35,7 @@ func onlyProcfile(dir string) error {
 	if _, graph := os.Stat(filepath.Join(dir, "graph")); procfile != nil || graph == nil {
 		return nil
 	}
-	return fmt.Errorf("%s has a Procfile, but is no application yet; run there: roboconf init", dir)
+	return i18n.Errorf("%s has a Procfile, but is no application yet; run there: roboconf init", dir)
 }
 
 // Read loads an application as far as possible, and prints the number of severe problems to the standard error.
@@ -49,10 +49,10 @@ func Read(s cli.Streams, dir string) (*model.Application, error) {
 func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) {
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) {
-		s.Say("%s: %s; see roboconf check. The output may be incomplete", dir, report.Count(problems, diag.English))
+		s.Say("%s: %s; see roboconf check. The output may be incomplete", dir, report.Count(problems, s.Language()))
 	}
 	if !result.HasGraph {
-		return nil, fmt.Errorf("read %s: it has no graph; see roboconf check", dir)
+		return nil, i18n.Errorf("read %s: it has no graph; see roboconf check", dir)
 	}
 	return result.App, nil
 }
@@ -81,8 +81,9 @@ func RunnableWarning(
 	files := os.DirFS(project)
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) || !result.HasGraph {
-		return nil, simulator.Options{}, cmp.Or(onlyProcfile(dir), fmt.Errorf(
-			"run %s: it has %s; fix them first, see roboconf check %s", dir, report.Count(problems, diag.English), shellword.File(dir)))
+		return nil, simulator.Options{}, cmp.Or(onlyProcfile(dir), i18n.Errorf(
+			"run %s: it has %s; fix them first, see roboconf check %s", dir, report.Count(problems,
+				s.Language()), shellword.File(dir)))
 	}
 	warnOf(s, project, problems, shown)
 	p, err := ReadProfile(project)
@@ -126,7 +127,7 @@ func ReadProfile(dir string) (*profile.Profile, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("read %s: %w", file, cli.Cause(err))
+		return nil, i18n.Errorf("read %s: %w", file, cli.Cause(err))
 	}
 	return profile.Parse(file, text)
 }
@@ -161,7 +162,7 @@ func Template(s cli.Streams, dir, shownDir string) (*template.Template, error) {
 			s.Say("%s", p.Text(s.Language()))
 		}
 	}
-	return nil, fmt.Errorf("run %s: it has %s; fix them first, see %s", dir,
+	return nil, i18n.Errorf("run %s: it has %s; fix them first, see %s", dir,
 		report.Count(refused.Problems, s.Language()),
 		appdir.SelectorOf(cmp.Or(shownDir, dir), "").Command("check"))
 }

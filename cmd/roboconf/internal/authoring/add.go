@@ -3,7 +3,6 @@ package authoring
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -74,7 +74,7 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 		if err := cli.Confirm(ctx, s, "Write these changes?"); errors.Is(err, cli.ErrRefused) {
 			return err
 		} else if err != nil {
-			return fmt.Errorf("nothing was written: %w", err)
+			return i18n.Errorf("nothing was written: %w", err)
 		}
 	}
 	if err := c.Write(ctx); err != nil {
@@ -182,7 +182,7 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.app.Name = strings.Join(args, "")
 			if cmd.Flags().Changed("count") && o.app.Count < 1 {
-				return errors.New("--count is the number of web processes, 1 or more")
+				return i18n.Errorf("--count is the number of web processes, 1 or more")
 			}
 			return o.change(cmd.Context(), s, false, func(d *edit.Draft) error { return o.run(cmd.Context(), d) })
 		},
@@ -210,7 +210,7 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	a := o.app
 	if slices.Contains(o.needs, "none") {
 		if a.Needs = []catalogue.Ref{}; len(o.needs) > 1 {
-			return errors.New("--needs none stands alone; leave it out to name services")
+			return i18n.Errorf("--needs none stands alone; leave it out to name services")
 		}
 	} else if a.Needs, err = parseRefs(o.needs, d.Dir()); err != nil {
 		return err
@@ -219,7 +219,8 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 	for _, item := range o.cron {
 		name, times, _ := strings.Cut(item, "=")
 		if strings.TrimSpace(times) == "" {
-			return fmt.Errorf("--cron %s has no times; write NAME=EXPRESSION in quotes, such as 'report=0 6 * * *'", item)
+			return i18n.Errorf("--cron %s has no times; write NAME=EXPRESSION in quotes, such as 'report=0 6 * * *'",
+				item)
 		}
 		a.Cron[strings.TrimSpace(name)] = strings.TrimSpace(times)
 	}

@@ -3,7 +3,6 @@ package authoring
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -20,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/decl"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -100,7 +100,7 @@ func (o *checkOptions) flags(cmd *cobra.Command, s cli.Streams) {
 }
 
 func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dirs []string) error {
-	if err := o.validate(); err != nil {
+	if err := o.validate(s.Language()); err != nil {
 		return err
 	}
 	g, err := o.gather(ctx, dirs)
@@ -176,18 +176,20 @@ func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result)
 // printer returns a printer of findings that writes to the streams.
 func printer(s cli.Streams) report.Printer {
 	return report.Printer{
-		Out: s.Out, Say: s.Say, Language: s.Language(), Width: cli.TerminalWidth(s.Out),
+		Out: s.Out, Say: func(format string, args ...any) { s.Say("%s", fmt.Sprintf(format, args...)) },
+		Language: s.Language(), Width: cli.TerminalWidth(s.Out),
 		Bold: s.Bold, Paint: s.Styles().Excerpt,
 	}
 }
 
 // validate rejects options that cannot be combined, and parses the others.
-func (o *checkOptions) validate() error {
+func (o *checkOptions) validate(lang diag.Language) error {
 	if _, known := levels[o.level]; !known {
-		return fmt.Errorf("unknown level %q: use one of %s", o.level, strings.Join(slices.Sorted(maps.Keys(levels)), ", "))
+		return i18n.Errorf("unknown level %q: use one of %s", o.level,
+			strings.Join(slices.Sorted(maps.Keys(levels)), ", "))
 	}
 	for _, word := range o.codes {
-		code, err := findCode(word)
+		code, err := findCode(word, lang)
 		if err != nil {
 			return err
 		}
@@ -195,15 +197,16 @@ func (o *checkOptions) validate() error {
 	}
 	switch {
 	case o.max < 0:
-		return fmt.Errorf("--max %d: use a positive number, or 0 for no limit", o.max)
+		return i18n.Errorf("--max %d: use a positive number, or 0 for no limit", o.max)
 	case o.dryRun && !o.fix:
-		return errors.New("--dry-run needs --fix")
+		return i18n.Errorf("--dry-run needs --fix")
 	case o.watch && o.fix:
-		return errors.New("--watch and --fix cannot be used together, because files would change while you edit them; run --fix first")
+		return i18n.Errorf("--watch and --fix cannot be used together, " +
+			"because files would change while you edit them; run --fix first")
 	case o.watch && o.format != "text" && o.format != "json":
-		return fmt.Errorf("--watch prints several reports, but %s allows only one; use text or json", o.format)
+		return i18n.Errorf("--watch prints several reports, but %s allows only one; use text or json", o.format)
 	case o.dryRun && o.format != "text":
-		return fmt.Errorf("--dry-run prints a patch, not %s: remove --format", o.format)
+		return i18n.Errorf("--dry-run prints a patch, not %s: remove --format", o.format)
 	}
 	return nil
 }

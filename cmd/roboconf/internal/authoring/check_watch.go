@@ -24,7 +24,7 @@ func (o checkOptions) follow(
 	if err := o.report(s, h, all); err != nil {
 		return err
 	}
-	s.Tell("watching for changes; press Ctrl-C to stop")
+	s.Say("watching for changes; press Ctrl-C to stop")
 	polling := "" // why changes may be detected late
 	for {
 		select {

@@ -1,7 +1,6 @@
 package authoring
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -9,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker/report"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 )
@@ -46,7 +46,7 @@ func ExplainCommand(s cli.Streams) *cobra.Command {
 func (o explainOptions) run(s cli.Streams, args []string) error {
 	codes := make([]diag.Code, len(args))
 	for i, word := range args {
-		code, err := findCode(word)
+		code, err := findCode(word, s.Language())
 		if err != nil {
 			return err
 		}
@@ -56,16 +56,16 @@ func (o explainOptions) run(s cli.Streams, args []string) error {
 }
 
 // findCode parses a code in any letter case, with hyphens or underscores.
-func findCode(word string) (diag.Code, error) {
+func findCode(word string, lang diag.Language) (diag.Code, error) {
 	code := diag.Code(strings.ToUpper(strings.ReplaceAll(word, "-", "_")))
 	if diag.Known(code) {
 		return code, nil
 	}
-	hint := "roboconf explain lists all codes"
+	hint := i18n.Text("roboconf explain lists all codes")
 	if names := near.Names(string(code), codeNames()); len(names) > 0 {
-		hint = diag.DidYouMean(names).String()
+		hint = i18n.Raw(diag.DidYouMean(names).In(lang))
 	}
-	return "", fmt.Errorf("unknown code %q: %s", word, hint)
+	return "", i18n.Errorf("unknown code %q: %s", word, hint)
 }
 
 func codeNames() (names []string) {

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/rollout"
@@ -58,7 +59,7 @@ func FmtCommand(s cli.Streams) *cobra.Command {
 func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) error {
 	for _, path := range paths {
 		if _, name, packaged := workspace.PackageAround(path); packaged && o.write && path != "-" {
-			return fmt.Errorf("format %s: only roboconf packages changes the files of the package %s", path, name)
+			return i18n.Errorf("format %s: only roboconf packages changes the files of the package %s", path, name)
 		}
 	}
 	files, err := modelFiles(paths)
@@ -188,7 +189,7 @@ func modelFiles(paths []string) ([]string, error) {
 		case path == "-":
 			files = append(files, path)
 		case err != nil:
-			return nil, fmt.Errorf("read %s: %w", path, cli.Cause(err))
+			return nil, i18n.Errorf("read %s: %w", path, cli.Cause(err))
 		case !info.IsDir():
 			files = append(files, path)
 		default:
@@ -208,7 +209,7 @@ func filesBelow(dir string) ([]string, error) {
 		hidden := textfile.IsHidden(d.Name()) && path != dir
 		switch {
 		case err != nil:
-			return fmt.Errorf("read %s: %w", path, cli.Cause(err))
+			return i18n.Errorf("read %s: %w", path, cli.Cause(err))
 		case d.IsDir() && hidden && d.Name() == config.Folder:
 			for _, name := range config.Rollouts(os.DirFS(filepath.Dir(path)), "")[1:] { // those of environments
 				files = append(files, filepath.Join(filepath.Dir(path), name))

@@ -3,8 +3,6 @@ package authoring
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -15,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/diagram/export"
 	"github.com/roboconf/workbench/diagram/scene"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 type graphOptions struct {
@@ -58,13 +57,13 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 	}
 	zoom := slices.Index(zooms, o.zoom)
 	if zoom < 0 {
-		return fmt.Errorf("unknown zoom %q: use one of %s", o.zoom, strings.Join(zooms, ", "))
+		return i18n.Errorf("unknown zoom %q: use one of %s", o.zoom, strings.Join(zooms, ", "))
 	}
 	if o.width < 1 {
-		return fmt.Errorf("draw %s in %d columns: --width must be at least 1", dir, o.width)
+		return i18n.Errorf("draw %s in %d columns: --width must be at least 1", dir, o.width)
 	}
 	if o.format == "png" && cli.IsTerminal(s.Out) {
-		return errors.New("draw a PNG image: a terminal cannot show it; write it to a file with > NAME.png")
+		return i18n.Errorf("draw a PNG image: a terminal cannot show it; write it to a file with > NAME.png")
 	}
 	app, err := readableAny(ctx, s, dir)
 	if err != nil {

@@ -2,7 +2,6 @@ package authoring
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/container"
 	"github.com/roboconf/workbench/tui/theme"
@@ -47,7 +47,7 @@ func testPackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 // fetch returns the packages to test.
 func (o testPackagesOptions) fetch(ctx context.Context, args []string) (list []*catalogue.Package, err error) {
 	if o.all == (len(args) > 0) {
-		return nil, errors.New("either name packages, such as postgresql or ./search, or use --all")
+		return nil, i18n.Errorf("either name packages, such as postgresql or ./search, or use --all")
 	}
 	if o.all {
 		return catalogue.Builtin(), nil
@@ -101,7 +101,8 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 		return cli.ErrProblems
 	}
 	if fmt.Fprintln(s.Out, text); noEngine != nil {
-		return fmt.Errorf("no recipe was run, because that needs containers (--no-containers leaves it out): %w", noEngine)
+		return i18n.Errorf("no recipe was run, because that needs containers (--no-containers leaves it out): %w",
+			noEngine)
 	}
 	return nil
 }

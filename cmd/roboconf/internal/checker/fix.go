@@ -48,7 +48,7 @@ func (g *Checker) Fix(ctx context.Context, o FixOptions) error {
 		}
 		m := newFixer(g, f, w, o)
 		if err := m.run(ctx); err != nil {
-			return fmt.Errorf("fix %s: %w", f.dir, err)
+			return i18n.Errorf("fix %s: %w", f.dir, err)
 		}
 		if err := m.report(); err != nil {
 			return err
@@ -90,7 +90,7 @@ type fixedFinding struct {
 }
 
 // errAgain reports that another program changed files, so the fixes must be computed again.
-var errAgain = errors.New("files changed meanwhile")
+var errAgain = i18n.Errorf("files changed meanwhile")
 
 // protect excludes read-only files, and model files whose encoding is unknown.
 func (m *fixer) protect() {

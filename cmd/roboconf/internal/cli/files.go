@@ -3,11 +3,11 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -37,9 +37,9 @@ func ReadText(ctx context.Context, s Streams, file string) (string, textfile.For
 	case err != nil:
 		return "", r.form, err
 	case r.err != nil:
-		return "", r.form, fmt.Errorf("read %s: %w", file, Cause(r.err))
+		return "", r.form, i18n.Errorf("read %s: %w", file, Cause(r.err))
 	case !r.form.Readable():
-		return r.text, r.form, fmt.Errorf("read %s: %w", file, textfile.ErrEncoding)
+		return r.text, r.form, i18n.Errorf("read %s: %w", file, textfile.ErrEncoding)
 	}
 	return r.text, r.form, nil
 }
@@ -55,7 +55,7 @@ func Cause(err error) error {
 // WriteWhole writes a file atomically.
 func WriteWhole(name string, fill func(to io.Writer) error) error {
 	if err := atomicfile.WriteFunc(name, 0o644, fill); err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return i18n.Errorf("write %s: %w", name, err)
 	}
 	return nil
 }

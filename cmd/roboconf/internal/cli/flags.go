@@ -1,13 +1,13 @@
 package cli
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/scalar"
 )
@@ -51,7 +51,7 @@ func FormatFlag(cmd *cobra.Command, to *string, usage string, formats ...string)
 	CompleteWords(cmd, "format", formats...)
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if !slices.Contains(formats, *to) {
-			return fmt.Errorf("unknown format %q: use one of %s", *to, strings.Join(formats, ", "))
+			return i18n.Errorf("unknown format %q: use one of %s", *to, strings.Join(formats, ", "))
 		}
 		return nil
 	}
@@ -73,8 +73,8 @@ func UnknownSubcommand(cmd *cobra.Command, args []string) error {
 	}
 	for _, name := range append([]string{usualSubcommands[args[0]]}, near.Names(args[0], names)...) {
 		if slices.Contains(names, name) {
-			return fmt.Errorf("unknown command %q; did you mean %s %s?", args[0], cmd.CommandPath(), name)
+			return i18n.Errorf("unknown command %q; did you mean %s %s?", args[0], cmd.CommandPath(), name)
 		}
 	}
-	return fmt.Errorf("unknown command %q; use one of %s", args[0], strings.Join(names, ", "))
+	return i18n.Errorf("unknown command %q; use one of %s", args[0], strings.Join(names, ", "))
 }

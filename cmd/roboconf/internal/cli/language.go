@@ -2,11 +2,11 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -23,7 +23,7 @@ func (t *languageFlag) Type() string { return "en|fr" }
 // Set rejects unsupported languages.
 func (t *languageFlag) Set(word string) error {
 	if _, known := languages[languageFlag(word)]; !known {
-		return fmt.Errorf("unknown language %q: use one of en, fr", word)
+		return i18n.Errorf("unknown language %q: use one of en, fr", word)
 	}
 	*t = languageFlag(word)
 	return nil

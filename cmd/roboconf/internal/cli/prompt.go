@@ -2,13 +2,14 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
 
 	"github.com/charmbracelet/x/term"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // CanAsk reports whether a user can answer. /dev/null would agree to everything.
@@ -18,12 +19,12 @@ func CanAsk(s Streams) bool {
 }
 
 // Confirm asks a question. Without a terminal, the user has to add --yes.
-func Confirm(ctx context.Context, s Streams, question string) error {
+func Confirm(ctx context.Context, s Streams, question i18n.Text) error {
 	f, is := s.In.(*os.File)
 	if !is || !IsTerminal(s.In) {
-		return errors.New("this is no terminal; add --yes")
+		return i18n.Errorf("this is no terminal; add --yes")
 	}
-	fmt.Fprint(s.Err, question+" [y/N] ")
+	fmt.Fprint(s.Err, s.Text("%s [y/N] ", question))
 	answer, err := ReadLine(ctx, f, nil)
 	if err == nil && !IsYes(answer) {
 		err = ErrRefused
@@ -39,7 +40,7 @@ func ReadSecret(ctx context.Context, s Streams, name string) (string, error) {
 	if f, ok := s.In.(*os.File); ok && term.IsTerminal(f.Fd()) {
 		before, err := term.GetState(f.Fd())
 		if err != nil {
-			return "", fmt.Errorf("read the secret %s: %w", name, err)
+			return "", i18n.Errorf("read the secret %s: %w", name, err)
 		}
 		defer term.Restore(f.Fd(), before) //nolint:errcheck // there is nothing else to do
 		fmt.Fprintf(s.Err, "%s: ", name)
@@ -53,10 +54,10 @@ func ReadSecret(ctx context.Context, s Streams, name string) (string, error) {
 	err = failed
 	value := strings.TrimRight(string(text), "\r\n")
 	if err == nil && value == "" {
-		err = errors.New("it is empty")
+		err = i18n.Errorf("it is empty")
 	}
 	if err != nil {
-		return "", fmt.Errorf("read the secret %s: %w", name, err)
+		return "", i18n.Errorf("read the secret %s: %w", name, err)
 	}
 	return value, nil
 }
@@ -91,11 +92,11 @@ func ReadLine(ctx context.Context, in io.Reader, down <-chan struct{}) (string, 
 	case text := <-line:
 		return text, nil
 	case <-down:
-		return "", errors.New("another terminal is undeploying it")
+		return "", i18n.Errorf("another terminal is undeploying it")
 	case <-ctx.Done():
 		return "", ctx.Err()
 	}
 }
 
 // ErrRefused reports that the user did not want the plan.
-var ErrRefused = errors.New("nothing was changed")
+var ErrRefused = i18n.Errorf("nothing was changed")

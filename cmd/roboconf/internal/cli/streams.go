@@ -3,7 +3,6 @@ package cli
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -55,14 +54,25 @@ func IsTerminal(stream any) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0
 }
 
-// Say prints a message to err. Unsafe escape sequences in its arguments are removed.
-func (s Streams) Say(format string, args ...any) {
-	fmt.Fprintf(cleanWriter{s.Err, sanitize.Colored}, format+"\n", args...)
+// Say prints a message to Err. Unsafe escape sequences in its arguments are removed.
+func (s Streams) Say(text i18n.Text, args ...any) {
+	fmt.Fprintln(cleanWriter{s.Err, sanitize.Colored}, s.Text(text, args...))
 }
 
-// Tell is say in the language of the user.
-func (s Streams) Tell(text i18n.Text, args ...any) {
-	s.Say("%s", locale.In(s.Language(), text, args...))
+// Print prints a line of the result to Out.
+func (s Streams) Print(text i18n.Text, args ...any) { fmt.Fprintln(s.Out, s.Text(text, args...)) }
+
+// Text returns a text in the language of the user.
+func (s Streams) Text(text i18n.Text, args ...any) string {
+	return locale.In(s.Language(), text, args...)
+}
+
+// Texts returns several texts in the language of the user, such as the cells of a row.
+func (s Streams) Texts(texts ...i18n.Text) (out []string) {
+	for _, text := range texts {
+		out = append(out, s.Text(text))
+	}
+	return out
 }
 
 // Clean removes unsafe escape sequences from the text of a recipe, an agent or an engine.
@@ -101,7 +111,7 @@ const (
 )
 
 // ErrProblems is returned by a command that printed its problems itself.
-var ErrProblems = errors.New("problems found")
+var ErrProblems = i18n.Errorf("problems found")
 
 // WriteJSON writes one value without HTML escapes, on one line unless indented.
 func WriteJSON(w io.Writer, v any, indent string) error {

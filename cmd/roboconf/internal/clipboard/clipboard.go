@@ -3,11 +3,12 @@ package clipboard
 
 import (
 	"context"
-	"errors"
 	"os"
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // clipboards are the programs that copy their input to a clipboard. Each is tried if its variable is set.
@@ -26,7 +27,7 @@ var clipboards = []struct {
 	{"HOME", []string{"pbcopy"}}, // only on macOS
 }
 
-var errNoClipboard = errors.New("no program here reaches a clipboard")
+var errNoClipboard = i18n.Errorf("no program here reaches a clipboard")
 
 // Copy copies a text to each clipboard that is available on this host.
 func Copy(text string) error {

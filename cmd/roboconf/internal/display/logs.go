@@ -22,7 +22,7 @@ func LogLine(s cli.Streams, l api.LogLine) string {
 	}
 	cut := ""
 	if l.Cut {
-		cut = " (cut)"
+		cut = s.Text(" (cut)")
 	}
 	at := l.Time.Local().Format("15:04:05.000")
 	if l.Path == "" { // what a user did, maybe long ago

@@ -63,7 +63,7 @@ func Status(s cli.Streams, st api.Status) error {
 	for _, i := range st.Instances {
 		rows = append(rows, statusRow(i))
 	}
-	err := s.Styles().Table(s.Out, []string{"INSTANCE", "COMPONENT", "STATE", "SINCE", "DETAILS"}, rows,
+	err := s.Styles().Table(s.Out, s.Texts("INSTANCE", "COMPONENT", "STATE", "SINCE", "DETAILS"), rows,
 		func(row, column int) theme.Role {
 			if column != 2 {
 				return theme.Text

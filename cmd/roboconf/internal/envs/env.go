@@ -47,7 +47,7 @@ func envApplication(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []str
 	named := reach.SiteFlag(cmd).Value.String()
 	if named != "" && len(args) > 0 {
 		const text = "the application is named twice, as %s and by --site; leave one out"
-		return setup.Application{}, fmt.Errorf(text, args[0])
+		return setup.Application{}, i18n.Errorf(text, args[0])
 	}
 	dir := workspace.ProjectOf(cmp.Or(named, appdir.Of(args)))
 	if err := appdir.CheckFolder(dir); err != nil {
@@ -56,7 +56,7 @@ func envApplication(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []str
 	if !appdir.IsApplication(dir) && !appdir.IsApplication(dir+"/src/main/model") {
 		const text i18n.Text = "%s is not an application: it has no folder descriptor or graph; " +
 			"roboconf new creates one"
-		return setup.Application{}, errors.New(locale.In(s.Language(), text, dir))
+		return setup.Application{}, i18n.Errorf(text, dir)
 	}
 	return SetupOf(h, dir, s.Language()), nil
 }
@@ -117,7 +117,7 @@ func describeEnvironment(ctx context.Context, a setup.Application, name string) 
 
 func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) error {
 	if len(list) == 0 {
-		s.Tell("There is no environment. To add one: %s", appdir.AddCommand(dir, "NAME"))
+		s.Say("There is no environment. To add one: %s", appdir.AddCommand(dir, "NAME"))
 		return nil
 	}
 	lang := s.Language()
@@ -175,9 +175,9 @@ func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			sayChanges(s, "deleted %s", c)
 			switch at := appdir.SelectorOf(a.Dir, args[0]); {
 			case errors.Is(err, setup.ErrDeployed):
-				return fmt.Errorf("%w: %s", err, at.Command("destroy"))
+				return i18n.Errorf("%w: %s", err, at.Command("destroy"))
 			case errors.Is(err, setup.ErrLeftovers):
-				return fmt.Errorf("%w: %s --kept", err, at.Command("clean"))
+				return i18n.Errorf("%w: %s --kept", err, at.Command("clean"))
 			}
 			return err
 		},
@@ -188,7 +188,7 @@ func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func sayChanges(s cli.Streams, verb i18n.Text, c setup.Changes) {
 	out := s.Cleaned().Out
 	for _, file := range c.Files {
-		fmt.Fprintln(out, locale.In(s.Language(), verb, file))
+		fmt.Fprintln(out, s.Text(verb, file))
 	}
 	for _, note := range c.Notes {
 		fmt.Fprintln(out, note)
@@ -212,7 +212,7 @@ func envRoleCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			if handler := platform.HandlerOf(e.Target); handler != kubernetes.Name {
-				return fmt.Errorf("the environment %s has the handler %s; only Kubernetes has Roles", e.Name, handler)
+				return i18n.Errorf("the environment %s has the handler %s; only Kubernetes has Roles", e.Name, handler)
 			}
 			pod, err := reach.PodOf(a.Dir, e)
 			if err != nil {

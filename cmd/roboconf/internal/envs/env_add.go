@@ -78,12 +78,12 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func unknownKind(a setup.Application, on string) error {
 	all := appdir.KindNames(", ")
 	if on == "" {
-		return errors.New(locale.In(a.Language, "say where with --on: one of %s", all))
+		return i18n.Errorf("say where with --on: one of %s", all)
 	}
 	if similar := near.Names(on, strings.Fields(appdir.KindNames(" "))); len(similar) > 0 {
-		return errors.New(locale.In(a.Language, "--on: %q is unknown; did you mean %s?", on, similar[0]))
+		return i18n.Errorf("--on: %q is unknown; did you mean %s?", on, similar[0])
 	}
-	return errors.New(locale.In(a.Language, "--on: %q is unknown; write one of %s", on, all))
+	return i18n.Errorf("--on: %q is unknown; write one of %s", on, all)
 }
 
 // answersOf returns the answers that the flags of env add give.
@@ -110,7 +110,7 @@ type interview struct {
 func (in *interview) add(ctx context.Context, kind setup.Kind) error {
 	if terminal := cli.TerminalOf(in.s.In); terminal != nil {
 		in.lines = bufio.NewReader(terminal)
-		in.s.Tell("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
+		in.s.Say("%s: reading the defaults...", locale.In(in.app.Language, kind.Title))
 	}
 	d := setup.Draft{Kind: kind}
 	for accepted := false; !accepted; {
@@ -174,9 +174,9 @@ func withFlag(err error) error {
 	case m == nil, m.Topic == "", m.Topic == setup.TopicName:
 		return err
 	case m.Topic == target.TopicPassword:
-		return fmt.Errorf("--%s: %w", passwordFlag, err)
+		return i18n.Errorf("--%s: %w", passwordFlag, err)
 	default:
-		return fmt.Errorf("--%s: %w", m.Topic, err)
+		return i18n.Errorf("--%s: %w", m.Topic, err)
 	}
 }
 
@@ -237,7 +237,7 @@ func (in *interview) read(ctx context.Context, prompt string) (string, error) {
 }
 
 func (in *interview) cancelled() error {
-	in.s.Tell("Nothing was written.")
+	in.s.Say("Nothing was written.")
 	return cli.ErrProblems
 }
 

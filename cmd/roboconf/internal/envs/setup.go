@@ -3,7 +3,6 @@ package envs
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
@@ -114,7 +114,7 @@ func leftoversIn(ctx context.Context, h *reach.Host, dir, name string) ([]setup.
 	}
 	if host := reach.ManagerHost(dir, name); host != "" && !e.Manager.IsPod() { // only that host knows which things are its own
 		command := appdir.SelectorOf(dir, name).Command("orphans")
-		return nil, nil, fmt.Errorf("ask %s, the host of its manager: %s", host, command)
+		return nil, nil, i18n.Errorf("ask %s, the host of its manager: %s", host, command)
 	}
 	list := orphansIn
 	if platform.HandlerOf(e.Target) == docker.Name {

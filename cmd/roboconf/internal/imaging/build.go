@@ -4,13 +4,13 @@ package imaging
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
@@ -60,7 +60,7 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	}
 	e, err := docker.Connect(ctx, engines, "")
 	if err != nil {
-		return fmt.Errorf("build the images of %s: %w", t.Name, err)
+		return i18n.Errorf("build the images of %s: %w", t.Name, err)
 	}
 	defer e.Close()
 	q := b.request(t)
@@ -146,7 +146,7 @@ func ShareSealingKeys(ctx context.Context, c *client.Client, missing []string) (
 			err = client.Post(ctx, c, api.PostSecret, api.SecretRequest{Body: body, Name: name})
 		}
 		if err != nil {
-			return nil, fmt.Errorf("give the manager the key of the sealed variables: %w", err)
+			return nil, i18n.Errorf("give the manager the key of the sealed variables: %w", err)
 		}
 	}
 	return others, nil

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -60,7 +61,7 @@ func imageBuild(s cli.Streams) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			images := []docker.Image{docker.MachineImage("", packages)}
 			if len(args) > 0 && packages != nil {
-				return errors.New("use either a folder or --packages")
+				return i18n.Errorf("use either a folder or --packages")
 			}
 			if packages == nil {
 				var err error
@@ -86,7 +87,7 @@ func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []
 		if err := e.CleanBase(ctx, s.Report); errors.Is(err, docker.ErrNoClean) {
 			s.Say("%v: building the normal base image instead", err)
 		} else if err != nil {
-			return fmt.Errorf("build a clean base image: %w", err)
+			return i18n.Errorf("build a clean base image: %w", err)
 		}
 	}
 	for _, i := range images {
@@ -116,7 +117,7 @@ func imagesOf(s cli.Streams, dir string) ([]docker.Image, error) {
 	}
 	list := container.Images(app, targets)
 	if len(list) == 0 {
-		return nil, fmt.Errorf("%s has no machines; use --packages", dir)
+		return nil, i18n.Errorf("%s has no machines; use --packages", dir)
 	}
 	return list, nil
 }
@@ -139,7 +140,8 @@ func trustedImages(s cli.Streams, dir string) error {
 	folder := trust.Folder(dir)
 	missing, err := store.Missing(folder, platform.Uses(app, targets, container.ImageUses))
 	if err == nil && len(missing) > 0 {
-		err = fmt.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing}, shellword.File(dir))
+		err = i18n.Errorf("%w; roboconf trust add %s allows it", &trust.Needed{Folder: folder, Uses: missing},
+			shellword.File(dir))
 	}
 	return err
 }
@@ -216,7 +218,7 @@ func imageLoad(s cli.Streams) *cobra.Command {
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				tags, err := e.Load(cmd.Context(), f, s.Report)
 				if err != nil {
-					return fmt.Errorf("%s: %w", args[0], err)
+					return i18n.Errorf("%s: %w", args[0], err)
 				}
 				_, err = fmt.Fprintln(s.Out, strings.Join(tags, "\n"))
 				return err

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -46,7 +47,8 @@ func imagePush(s cli.Streams) *cobra.Command {
 			}
 			images := cluster.Images(e.Target, t)
 			if len(images) == 0 {
-				return fmt.Errorf("no machine of %s gets its image from a registry; set engine.registry in its target, "+
+				return i18n.Errorf("no machine of %s gets its image from a registry; "+
+					"set engine.registry in its target, "+
 					"in place of engine.image", e.Name)
 			}
 			return withEngine(cmd.Context(), func(e *docker.Engine) error { return pushImages(cmd.Context(), s, e, images) })
@@ -78,7 +80,7 @@ func pushImage(ctx context.Context, e *docker.Engine, tag, name string, output i
 	push := exec.CommandContext(ctx, "docker", "--host", e.Host(), "push", "--", name)
 	push.Stdout, push.Stderr = output, output
 	if err := push.Run(); err != nil {
-		return fmt.Errorf("push the image %s: %w", name, err)
+		return i18n.Errorf("push the image %s: %w", name, err)
 	}
 	return nil
 }
@@ -134,7 +136,7 @@ func (b Build) Push(ctx context.Context) error {
 			var output strings.Builder
 			if err := pushImage(ctx, e, images[name], name, &output); err != nil {
 				lines := strings.Split(strings.TrimSpace(output.String()), "\n")
-				return fmt.Errorf("%w; nothing was changed; check engine.registry and docker login\n  | %s",
+				return i18n.Errorf("%w; nothing was changed; check engine.registry and docker login\n  | %s",
 					err, lines[len(lines)-1])
 			}
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/api"
@@ -53,7 +54,7 @@ func (o *backupOptions) passphrase(cmd *cobra.Command) (string, error) {
 	if phrase := strings.TrimRight(string(text), "\r\n"); phrase != "" {
 		return phrase, err
 	}
-	return "", fmt.Errorf("read the passphrase: %w", cmp.Or(err, errors.New(o.passphraseFile+" is empty")))
+	return "", i18n.Errorf("read the passphrase: %w", cmp.Or(err, i18n.Errorf("%s is empty", o.passphraseFile)))
 }
 
 func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
@@ -70,7 +71,7 @@ func backupCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host, file string) error {
 	if _, err := os.Lstat(file); err == nil {
-		return fmt.Errorf("%s exists; give the name of a new file", file)
+		return i18n.Errorf("%s exists; give the name of a new file", file)
 	}
 	passphrase, err := o.passphrase(cmd)
 	if err != nil {
@@ -88,7 +89,7 @@ func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host,
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("write %s: %w", file, err)
+		return i18n.Errorf("write %s: %w", file, err)
 	}
 	if passphrase == "" {
 		s.Say("the file has passwords and keys, and is not encrypted; --passphrase-file does that")
@@ -96,7 +97,8 @@ func (o *backupOptions) backUp(cmd *cobra.Command, s cli.Streams, h *reach.Host,
 	if m.Immovable != "" {
 		s.Say("it can only be restored with --without-machines: %s", m.Immovable)
 	}
-	_, err = fmt.Fprintln(s.Out, s.Clean(file+" has the backup of "+deployment.In(m.Application, m.Environment)))
+	_, err = fmt.Fprintln(s.Out, s.Clean(s.Text("%s has the backup of %s", file,
+		deployment.In(m.Application, m.Environment))))
 	return err
 }
 
@@ -145,7 +147,7 @@ func readBackup(f *os.File, passphrase string) (b backupFile, err error) {
 		b.Manifest, err = backup.Verify(b.open())
 	}
 	if errors.Is(err, agefile.ErrEncrypted) {
-		err = fmt.Errorf("%w; add --passphrase-file", err)
+		err = i18n.Errorf("%w; add --passphrase-file", err)
 	}
 	return b, err
 }
@@ -162,20 +164,21 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	defer f.Close()
 	b, err := readBackup(f, passphrase)
 	if err != nil {
-		return fmt.Errorf("read %s: %w", file, err)
+		return i18n.Errorf("read %s: %w", file, err)
 	}
 	dir, environment := deployment.SplitReference(cmp.Or(o.site, appdir.Current()))
 	if environment != b.Environment {
-		return fmt.Errorf("%s is a backup of %s; restore it %s", file, deployment.In(b.Application, b.Environment),
+		return i18n.Errorf("%s is a backup of %s; restore it %s", file, deployment.In(b.Application, b.Environment),
 			b.place())
 	}
 	if reach.UsesLogin(deployment.In(dir, environment)) {
-		return errors.New("a restore needs the host of the new manager, but this application is reached with a token; " +
+		return i18n.Errorf("a restore needs the host of the new manager, " +
+			"but this application is reached with a token; " +
 			"log out or unset ROBOCONF_MANAGER, and name the host with manager = ssh://USER@HOST or run this there")
 	}
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		if err := b.writeFiles(dir); err != nil {
-			return fmt.Errorf("write the files of %s: %w", b.Application, err)
+			return i18n.Errorf("write the files of %s: %w", b.Application, err)
 		}
 		s.Say("%s has the files of %s from the backup", dir, b.Application)
 	}
@@ -191,11 +194,11 @@ func (o *backupOptions) restore(cmd *cobra.Command, s cli.Streams, h *reach.Host
 	return b.sayRestored(cmd.Context(), s, h, c, dir)
 }
 
-func (b backupFile) place() string {
+func (b backupFile) place() i18n.Text {
 	if b.Environment == "" {
 		return "without --at"
 	}
-	return "with --at " + shellword.Join(b.Environment)
+	return i18n.Textf("with --at %s", shellword.Join(b.Environment))
 }
 
 // writeFiles makes the folder of the application.
@@ -267,7 +270,7 @@ func (b backupFile) sayRestored(ctx context.Context, s cli.Streams, h *reach.Hos
 		return err
 	}
 	started, _ := v.App.Info()
-	fmt.Fprintln(s.Out, s.Clean(fmt.Sprintf("%s is restored from the backup of %s: %d of %d started",
+	fmt.Fprintln(s.Out, s.Clean(s.Text("%s is restored from the backup of %s: %d of %d started",
 		deployment.In(b.Application, b.Environment), b.Time.Local().Format(time.DateTime),
 		started[lifecycle.DeployedStarted], len(v.App.Statuses))))
 	if of := appdir.SelectorOf(dir, b.Environment); b.Environment == "" {

@@ -3,14 +3,13 @@ package operate
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -34,7 +33,7 @@ func BindCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				if none {
-					return errors.New("unbind: name the application and the prefix")
+					return i18n.Errorf("unbind: name the application and the prefix")
 				}
 				return listBindings(cmd.Context(), s, h, args, format)
 			}
@@ -78,17 +77,19 @@ func exporters(ctx context.Context, f reach.Deployed, prefix string) ([]string, 
 		case len(found) == 1:
 			return found, nil
 		case len(found) > 1:
-			return nil, fmt.Errorf("bind %s of %s: several applications export it, name one: %s", prefix, f.Name, strings.Join(found, ", "))
+			return nil, i18n.Errorf("bind %s of %s: several applications export it, name one: %s", prefix, f.Name,
+				strings.Join(found, ", "))
 		default:
 			st, err := f.Status(ctx)
-			return nil, cmp.Or(err, fmt.Errorf("bind %s of %s: no application of the deployment exports it; "+
+			return nil, cmp.Or(err, i18n.Errorf("bind %s of %s: no application of the deployment exports it; "+
 				"add one with roboconf up --domain %s DIR", prefix, f.Name, st.Domain))
 		}
 	}
 	if imported == nil {
-		return nil, fmt.Errorf("bind %s of %s: it imports nothing from other applications", prefix, f.Name)
+		return nil, i18n.Errorf("bind %s of %s: it imports nothing from other applications", prefix, f.Name)
 	}
-	return nil, fmt.Errorf("bind %s of %s: it does not import that, but %s", prefix, f.Name, strings.Join(imported, ", "))
+	return nil, i18n.Errorf("bind %s of %s: it does not import that, but %s", prefix, f.Name,
+		strings.Join(imported, ", "))
 }
 
 // binding is a line of the list.
@@ -125,7 +126,7 @@ func listBindings(ctx context.Context, s cli.Streams, h *reach.Host, args []stri
 	for _, b := range all {
 		rows = append(rows, []string{b.Application, b.Prefix, dashed(b.Bound), dashed(b.Others)})
 	}
-	return s.Styles().Table(s.Out, []string{"APPLICATION", "PREFIX", "FROM", "NOT BOUND"}, rows,
+	return s.Styles().Table(s.Out, s.Texts("APPLICATION", "PREFIX", "FROM", "NOT BOUND"), rows,
 		func(int, int) theme.Role { return theme.Text })
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -59,7 +60,7 @@ func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short st
 		Use: do + " (REF... | --all)", Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if all == (len(args) > 0) {
-				return fmt.Errorf("%s: give the references of dead letters, or --all", do)
+				return i18n.Errorf("%s: give the references of dead letters, or --all", do)
 			}
 			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: do, Names: args})
 		},
@@ -70,7 +71,7 @@ func (o *deadLettersOptions) changing(s cli.Streams, h *reach.Host, do, short st
 
 func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, q api.LetterRequest) error {
 	if o.format != "text" && o.format != "json" {
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	f, err := h.Site(ctx, o.site)
 	if err != nil {
@@ -90,8 +91,8 @@ func (o *deadLettersOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 		return listLetters(s, found)
 	case "show":
 		for _, l := range found.List {
-			fmt.Fprintf(s.Out, "%s  %s %s\n  from queue %s at %s: %s\n  published to %s with %s, %d bytes\n%s\n", l.Ref,
-				cmp.Or(l.Type, "(no type)"), l.ID,
+			s.Print("%s  %s %s\n  from queue %s at %s: %s\n  published to %s with %s, %d bytes\n%s", l.Ref,
+				cmp.Or(l.Type, s.Text("(no type)")), l.ID,
 				l.Queue, l.At.Local().Format("2006-01-02 15:04:05"), strings.TrimSpace(l.Reason+" "+l.Detail), l.Exchange, l.Key, l.Size, l.Body)
 		}
 		return nil
@@ -109,8 +110,9 @@ func listLetters(s cli.Streams, found api.Letters) error {
 	var rows [][]string
 	for _, l := range found.List {
 		rows = append(rows, []string{
-			l.Ref, cmp.Or(l.Type, "-"), display.Ago(l.At), strings.TrimSpace(l.Reason + " " + l.Detail), fmt.Sprint(l.Size), l.Queue,
+			l.Ref, cmp.Or(l.Type, "-"), display.Ago(l.At), strings.TrimSpace(l.Reason + " " + l.Detail),
+			fmt.Sprint(l.Size), l.Queue,
 		})
 	}
-	return s.Styles().Table(s.Out, []string{"REF", "TYPE", "AGE", "REASON", "BYTES", "QUEUE"}, rows, nil)
+	return s.Styles().Table(s.Out, s.Texts("REF", "TYPE", "AGE", "REASON", "BYTES", "QUEUE"), rows, nil)
 }

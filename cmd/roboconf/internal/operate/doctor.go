@@ -2,7 +2,6 @@ package operate
 
 import (
 	"cmp"
-	"errors"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/doctor"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
@@ -36,7 +36,8 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				[]api.Requirement) error{"text": writeHealth, "json": writeHealthJSON}[format]
 			var needs []api.Requirement
 			if at == "" && len(args) > 0 {
-				return errors.New("name the environment to check: roboconf doctor " + shellword.File(args[0]) + " --at NAME; without a folder, this host is checked")
+				return i18n.Errorf("name the environment to check: roboconf doctor %s --at NAME; without a folder, "+
+					"this host is checked", shellword.File(args[0]))
 			}
 			if at != "" {
 				d, err := h.ConnectFiles(cmd, s, appdir.Of(args), at) // that host has the credentials

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -134,15 +135,15 @@ func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalR
 		return err
 	case errors.Is(err, api.ErrHostsAway):
 		flag := shellword.Join("--lost", api.Arg(err, "hosts"))
-		return fmt.Errorf("%w; if it is gone for good: %s %s", err, d.Selector().Removal(), flag)
+		return i18n.Errorf("%w; if it is gone for good: %s %s", err, d.Selector().Removal(), flag)
 	case removal.Name == "":
 		return err
 	}
-	format := "%s is undeployed and its machines are removed\n"
+	format := i18n.Text("%s is undeployed and its machines are removed")
 	if removal.Unclean != nil {
-		format = "the machines of %s are removed, but not every recipe succeeded\n"
+		format = "the machines of %s are removed, but not every recipe succeeded"
 	}
-	if _, err := fmt.Fprintf(s.Out, format, removal.Name); err != nil {
+	if _, err := fmt.Fprintln(s.Out, s.Text(format, removal.Name)); err != nil {
 		return err
 	}
 	display.SayVolumes(s, d.Selector(), removal)
@@ -154,12 +155,12 @@ func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalR
 
 // notDeployed says that an application does not run at a place. It names no other place, because the user wants to
 // remove something.
-func notDeployed(of appdir.Selector) string {
-	what := cmp.Or(of.Application, "this folder")
+func notDeployed(of appdir.Selector) i18n.Text {
+	what := cmp.Or(i18n.Raw(of.Application), "this folder")
 	if of.Environment == "" {
-		return what + " is not deployed on this host"
+		return i18n.Textf("%s is not deployed on this host", what)
 	}
-	return what + " is not deployed in " + of.Environment
+	return i18n.Textf("%s is not deployed in %s", what, of.Environment)
 }
 
 // meant returns the deployment to remove if the user names none: that of the current folder, or the only one. If the
@@ -178,7 +179,7 @@ func meant(s cli.Streams, h *reach.Host, root string, volumes bool) (string, err
 	}
 	dir, err := os.Getwd()
 	if err != nil {
-		return "", fmt.Errorf("find the folder: %w", err)
+		return "", i18n.Errorf("find the folder: %w", err)
 	}
 	for _, f := range all {
 		s.Say("%s is not deployed on this host, but %s (%s) is; to remove that one, run %s", dir, f.Name, f.Reference(),
@@ -211,7 +212,7 @@ func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, environment := deployment.SplitReference(appdir.Of(args)); environment == "" {
-				return errors.New("name an environment with --at; roboconf down removes what runs on this host")
+				return i18n.Errorf("name an environment with --at; roboconf down removes what runs on this host")
 			}
 			return takeDown(cmd, s, h, args, volumes)
 		},

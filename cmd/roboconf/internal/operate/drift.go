@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -84,7 +85,7 @@ func resolveDrifts(ctx context.Context, f reach.Deployed, list []api.Drift, choi
 		done = true
 	}
 	if !done {
-		return fmt.Errorf("%s %s: nothing was changed there for which that helps", choice, path)
+		return i18n.Errorf("%s %s: nothing was changed there for which that helps", choice, path)
 	}
 	return nil
 }
@@ -106,7 +107,7 @@ func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path str
 
 func writeDrifts(s cli.Streams, list []api.Drift) error {
 	if len(list) == 0 {
-		s.Tell("no drift: the machines are as they were made")
+		s.Say("no drift: the machines are as they were made")
 	}
 	for _, d := range list {
 		if _, err := fmt.Fprintln(s.Out, locale.Say(s.Language(),

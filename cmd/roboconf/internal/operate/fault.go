@@ -1,7 +1,6 @@
 package operate
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -9,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -54,13 +54,13 @@ func FaultCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, words []string) error {
 	ctx := cmd.Context()
 	if o.format != "text" && o.format != "json" {
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	f, err := h.SiteToChange(cmd, s)
 	if err != nil {
 		return err
 	}
-	done := "" // some faults leave nothing to list
+	var done i18n.Text // some faults leave nothing to list
 	if line := strings.Join(words, " "); line != "" && line != "list" {
 		what, err := fault.Read(line)
 		if err == nil {
@@ -69,7 +69,7 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 		if err != nil {
 			return err
 		}
-		done = line + ": done; "
+		done = i18n.Textf("%s: done", line)
 	}
 	st, err := f.Status(ctx)
 	if err != nil {
@@ -79,12 +79,12 @@ func (o faultOptions) run(cmd *cobra.Command, s cli.Streams, h *reach.Host, word
 		return cli.WriteJSON(s.Out, append([]api.Fault{}, st.Faults...), "")
 	}
 	if len(st.Faults) == 0 {
-		s.Say("%s%s has no active faults", done, f.Name)
+		s.Say(i18n.Join("; ", done, i18n.Textf("%s has no active faults", f.Name)))
 		return nil
 	}
 	var rows [][]string
 	for _, a := range st.Faults {
 		rows = append(rows, []string{a.Fault, display.Ago(a.Since), f.Selector().CommandWith("fault", a.Ends)})
 	}
-	return s.Styles().Table(s.Out, []string{"FAULT", "SINCE", "TO END IT"}, rows, nil)
+	return s.Styles().Table(s.Out, s.Texts("FAULT", "SINCE", "TO END IT"), rows, nil)
 }

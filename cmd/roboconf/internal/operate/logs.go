@@ -2,7 +2,6 @@ package operate
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -36,7 +36,7 @@ func LogsCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return errors.New("name one instance at most; the output of those below it is shown too")
+				return i18n.Errorf("name one instance at most; the output of those below it is shown too")
 			}
 			path := ""
 			if len(args) > 0 {
@@ -55,14 +55,14 @@ func LogsCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path string) error {
 	if o.format != "text" && o.format != "json" {
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	f, err := h.Site(ctx, o.site)
 	if err == nil {
 		path = withSlash(ctx, f, path)
 	}
 	if path != "" && !strings.HasPrefix(path, "/") {
-		return fmt.Errorf("%q is not the path of an instance, such as /vm/server, and names no application", path)
+		return i18n.Errorf("%q is not the path of an instance, such as /vm/server, and names no application", path)
 	} else if err != nil {
 		return err
 	}
@@ -92,11 +92,11 @@ func (o logsOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, path
 		if err := checkInstance(st, path); err != nil && unread == nil { // the log was read, also without a status
 			return err
 		}
-		why := ""
 		if st.Recipes == deployment.Simulated {
-			why = ": recipes are only simulated; to run them, use roboconf up --recipes run"
+			s.Say("no output yet: recipes are only simulated; to run them, use roboconf up --recipes run")
+		} else {
+			s.Say("no output yet")
 		}
-		s.Say("no output yet%s", why)
 	}
 	return err
 }
@@ -121,9 +121,9 @@ func checkInstance(st api.Status, path string) error {
 	if slices.Contains(paths, strings.TrimSuffix(path, "/")) {
 		return nil
 	}
-	advice := "roboconf status lists them"
+	advice := i18n.Text("roboconf status lists them")
 	if similar := near.Names(path, paths); len(similar) > 0 {
-		advice = "did you mean " + similar[0] + "?"
+		advice = i18n.Textf("did you mean %s?", similar[0])
 	}
-	return fmt.Errorf("find %s in %s: no such instance; %s", path, st.Name, advice)
+	return i18n.Errorf("find %s in %s: no such instance; %s", path, st.Name, advice)
 }

@@ -2,13 +2,13 @@ package operate
 
 import (
 	"errors"
-	"fmt"
 	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
@@ -37,7 +37,7 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, s.Report)
 				}
 				if err != nil {
-					wrong = errors.Join(wrong, fmt.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))
+					wrong = errors.Join(wrong, i18n.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))
 				} else if fresh {
 					s.Say("%s is managed again", deployment.In(f.Name, f.Environment))
 				}

@@ -109,7 +109,7 @@ func writeOrphans(s cli.Streams, format string, list []api.Orphan, listErr error
 	case format == "json":
 		return cli.WriteJSON(s.Out, append([]api.Orphan{}, list...), "")
 	case len(list) == 0 && listErr == nil:
-		s.Tell("there are none")
+		s.Say("there are none")
 	}
 	for _, o := range list {
 		if _, err := fmt.Fprintln(s.Out, describeOrphan(s.Language(), o)); err != nil {

@@ -57,12 +57,12 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 					cmp.Or(r.Version, "-"), resultOf(r), changesOf(r),
 				})
 			}
-			head := []string{"RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES"}
+			head := s.Texts("RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES")
 			out := s.Cleaned().Out
 			err = s.Styles().Table(out, head, rows, nil)
 			for _, r := range list {
 				if r.Result == api.ReleaseAborted && r.Reason != "" {
-					fmt.Fprintf(out, "release %d was aborted: %s\n", r.Number, r.Reason)
+					s.Cleaned().Print("release %d was aborted: %s", r.Number, r.Reason)
 				}
 			}
 			return err

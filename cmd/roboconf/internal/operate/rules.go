@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -54,10 +55,10 @@ func RulesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
 	if o.format != "text" && o.format != "json" {
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	if o.page < 1 || o.page > 1 && o.history < 1 {
-		return errors.New("--page counts from 1, and needs --history with the number of runs on a page")
+		return i18n.Errorf("--page counts from 1, and needs --history with the number of runs on a page")
 	}
 	f, err := h.Site(ctx, appdir.Of(args))
 	if err != nil && len(args) == 0 {
@@ -94,7 +95,7 @@ func (o rulesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, arg
 	}
 	for _, r := range past {
 		indent := map[bool]string{true: "    "}[r.Kind == "instruction"]
-		fmt.Fprintf(s.Out, "%s %s%s\n", r.At.Local().Format("2006-01-02 15:04:05"), indent, r.Text)
+		s.Print("%s %s%s", r.At.Local().Format("2006-01-02 15:04:05"), indent, r.Text)
 	}
 	return stopped
 }
@@ -134,10 +135,11 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			for _, a := range args[1:] {
 				name, value, ok := strings.Cut(a, "=")
 				if !ok && slices.Contains(operation.Table().Verbs(), args[0]) {
-					return fmt.Errorf("%s is an operation; did you mean roboconf do %s?", args[0], shellword.Join(args...))
+					return i18n.Errorf("%s is an operation; did you mean roboconf do %s?", args[0],
+						shellword.Join(args...))
 				}
 				if !ok || name == "" {
-					return fmt.Errorf("%q is not a parameter: write NAME=VALUE", a)
+					return i18n.Errorf("%q is not a parameter: write NAME=VALUE", a)
 				}
 				given[name] = value
 			}
@@ -162,10 +164,10 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func planRun(ctx context.Context, s cli.Streams, f reach.Deployed, name string, given map[string]string) error {
 	lines, err := f.PreviewCommand(ctx, name, given)
 	if err != nil {
-		return fmt.Errorf("run %s: %w", name, err)
+		return i18n.Errorf("run %s: %w", name, err)
 	}
 	for _, l := range lines {
-		fmt.Fprintln(s.Cleaned().Out, l)
+		s.Cleaned().Print("%s", l)
 	}
 	return nil
 }
@@ -175,7 +177,7 @@ func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op
 	s = s.Cleaned()
 	run, err := f.RunCommand(ctx, op)
 	for _, l := range run.Lines {
-		fmt.Fprintln(s.Out, l)
+		s.Print("%s", l)
 	}
 	switch {
 	case errors.Is(err, client.ErrCommandFailed):
@@ -185,7 +187,7 @@ func (o runOptions) run(ctx context.Context, s cli.Streams, f reach.Deployed, op
 	case o.wait > 0:
 		return o.await(ctx, s, f, run.ID)
 	case len(run.Open) > 0:
-		fmt.Fprintf(s.Out, "not yet in the requested state: %s; see %s, or run with --wait\n", somePaths(run.Open),
+		s.Print("not yet in the requested state: %s; see %s, or run with --wait", somePaths(run.Open),
 			f.Selector().Command("status"))
 	}
 	return nil
@@ -199,19 +201,19 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 	of := f.Selector()
 	switch {
 	case err != nil && ctx.Err() == nil && within.Err() != nil:
-		fmt.Fprintf(s.Out, "the requested states are not reached after %s; see %s\n", o.wait, of.Command("status"))
+		s.Print("the requested states are not reached after %s; see %s", o.wait, of.Command("status"))
 		return cli.ErrProblems
 	case err != nil:
-		return fmt.Errorf("wait for the requested states: %w", err)
+		return i18n.Errorf("wait for the requested states: %w", err)
 	case len(open) == 0:
-		fmt.Fprintln(s.Out, "all requested states are reached")
+		s.Print("all requested states are reached")
 		return nil
 	}
 	st, err := f.Status(ctx)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintln(s.Out, "not in the requested state: "+somePaths(open))
+	s.Print("not in the requested state: %s", somePaths(open))
 	for _, i := range st.Instances {
 		if slices.Contains(open, i.Path) {
 			fmt.Fprint(s.Out, display.NotStarted(of, i))
@@ -221,10 +223,10 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 }
 
 // somePaths joins the first paths of a list.
-func somePaths(paths []string) string {
+func somePaths(paths []string) i18n.Text {
 	const most = 5
 	if len(paths) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(paths[:most], ", "), len(paths)-most)
+		return i18n.Textf("%s and %d more", strings.Join(paths[:most], ", "), len(paths)-most)
 	}
-	return strings.Join(paths, ", ")
+	return i18n.Raw(strings.Join(paths, ", "))
 }

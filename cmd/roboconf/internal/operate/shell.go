@@ -2,7 +2,6 @@ package operate
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/signal"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -51,7 +51,7 @@ func shell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequ
 		q.TerminalSize, t.Sizes = sizeOf(out), sizesOf(ctx, out)
 		was, err := term.MakeRaw(in.Fd()) // the machine handles every key itself
 		if err != nil {
-			return fmt.Errorf("use this terminal: %w", err)
+			return i18n.Errorf("use this terminal: %w", err)
 		}
 		defer func() { _ = term.Restore(in.Fd(), was) }() // there is nothing else to try
 	}

@@ -4,7 +4,6 @@ package operate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/environment"
 )
@@ -54,7 +54,7 @@ func (o statusOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, ar
 		"json": func(s cli.Streams, st api.Status) error { return cli.WriteJSON(s.Out, st, "") },
 	}[o.format]
 	if !known {
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	all, unread := o.read(ctx, h, args, s.Report)
 	if unread != nil && len(all) == 0 {
@@ -109,7 +109,7 @@ func (o statusOptions) read(
 			folders = slices.DeleteFunc(folders, func(d reach.Deployed) bool { return !reach.IsOfCurrentFolder(d) })
 		}
 		if o.wait > 0 && len(folders) == 0 && err == nil {
-			err = fmt.Errorf("wait for the application: %w; start it with roboconf up", api.ErrNoDeployment)
+			err = i18n.Errorf("wait for the application: %w; start it with roboconf up", api.ErrNoDeployment)
 		}
 		good := len(folders) > 0
 		for _, f := range folders {

@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/tui"
 )
@@ -50,11 +51,11 @@ func InitCommand(s cli.Streams) *cobra.Command {
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("port") && o.Port == 0 {
-				return errors.New("--port 0: use a port from 1 to 65535")
+				return i18n.Errorf("--port 0: use a port from 1 to 65535")
 			}
 			for _, flag := range []string{"start", "app", "balancer"} {
 				if cmd.Flags().Changed(flag) && strings.TrimSpace(cmd.Flag(flag).Value.String()) == "" {
-					return fmt.Errorf("--%s is empty; to forget an earlier one, use --reset", flag)
+					return i18n.Errorf("--%s is empty; to forget an earlier one, use --reset", flag)
 				}
 			}
 			return o.run(cmd.Context(), s, projectFolder(args))
@@ -119,7 +120,7 @@ func (o initOptions) run(ctx context.Context, s cli.Streams, root string) error 
 	if filepath.Clean(root) != projectFolder(nil) {
 		next += " " + shellword.File(root)
 	}
-	_, err := fmt.Fprintf(s.Cleaned().Out, "next: %s\n", next)
+	_, err := fmt.Fprintln(s.Cleaned().Out, s.Text("next: %s", next))
 	return err
 }
 
@@ -151,7 +152,7 @@ func (o initOptions) plan(ctx context.Context, s cli.Streams, root string) (p *s
 	unknown, lacksStart := errors.AsType[*detect.NoStartError](failed)
 	switch {
 	case lacksStart:
-		fmt.Fprintf(s.Cleaned().Err, "%v.\nCommand that serves HTTP on $PORT: ", unknown)
+		fmt.Fprint(s.Cleaned().Err, s.Text("%v.\nCommand that serves HTTP on $PORT: ", unknown))
 		answer, err := cli.ReadLine(ctx, s.In, nil)
 		if o.Start = strings.TrimSpace(answer); err != nil || o.Start == "" {
 			return nil, cmp.Or(err, failed)
@@ -172,7 +173,7 @@ func askApp(ctx context.Context, s cli.Streams, apps []string) (string, error) {
 		fmt.Fprintf(s.Cleaned().Err, "  %d  %s\n", n+1, app)
 	}
 	for {
-		fmt.Fprint(s.Err, "Which of these programs should run? [1] ")
+		fmt.Fprint(s.Err, s.Text("Which of these programs should run? [1] "))
 		answer, err := cli.ReadLine(ctx, s.In, nil)
 		answer = cmp.Or(strings.TrimSpace(answer), "1")
 		if n, _ := strconv.Atoi(answer); n >= 1 && n <= len(apps) {
@@ -220,7 +221,8 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 	file := LacksModel(dir)
 	if file == "" {
 		if below := projectsBelow(dir); below != nil {
-			return "", fmt.Errorf("this folder has no model, but projects are below it; go to one of: %s", strings.Join(below, ", "))
+			return "", i18n.Errorf("this folder has no model, but projects are below it; go to one of: %s",
+				strings.Join(below, ", "))
 		}
 		if hasModel(dir) {
 			return dir, nil
@@ -232,8 +234,9 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 			return dir, nil
 		}
 	}
-	missing := fmt.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
-	question := fmt.Sprintf("This project has no model yet. Create it in %s from %s", filepath.Join(dir, workspace.ModelFolder), file)
+	missing := i18n.Errorf("this project has no model yet; create it from its %s with: %s", file, initLine(dir))
+	question := i18n.Textf("This project has no model yet. Create it in %s from %s",
+		filepath.Join(dir, workspace.ModelFolder), file)
 	if done, err := askInit(ctx, s, dir, question); err != nil || !done {
 		return "", cmp.Or(err, missing)
 	}
@@ -241,11 +244,11 @@ func OfferInit(ctx context.Context, s cli.Streams, dir string) (string, error) {
 }
 
 // askInit runs init for a project if there is a terminal, and its user agrees.
-func askInit(ctx context.Context, s cli.Streams, root, question string) (done bool, err error) {
+func askInit(ctx context.Context, s cli.Streams, root string, question i18n.Text) (done bool, err error) {
 	if !cli.CanAsk(s) {
 		return false, nil
 	}
-	fmt.Fprintf(s.Err, "%s, as roboconf init does? [Y/n] ", question)
+	fmt.Fprint(s.Err, s.Text("%s, as roboconf init does? [Y/n] ", question))
 	answer, err := cli.ReadLine(ctx, s.In, nil)
 	if err != nil || strings.TrimSpace(answer) != "" && !cli.IsYes(answer) {
 		return false, err
@@ -264,7 +267,7 @@ func initLine(root string) string {
 
 // TellIfOutdated says in one line that the files of a project no longer match its model. It returns that line; "" if
 // they match.
-func TellIfOutdated(ctx context.Context, s cli.Streams, model string) string {
+func TellIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
 	if file := LacksModel(model); file != "" {
 		s.Say("this project has no model yet; create it from its %s with: %s", file, initLine(model))
 	}
@@ -272,17 +275,17 @@ func TellIfOutdated(ctx context.Context, s cli.Streams, model string) string {
 }
 
 // tellIfInitOutdated is TellIfOutdated for what init wrote.
-func tellIfInitOutdated(ctx context.Context, s cli.Streams, model string) string {
-	line := scaffold.Outdated(ctx, model, os.LookupEnv)
+func tellIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
+	line := i18n.Pending(scaffold.Outdated(ctx, model, os.LookupEnv))
 	if line != "" {
-		line += "; update the model with: " + initLine(workspace.RootOf(model))
+		line = i18n.Textf("%s; update the model with: %s", line, initLine(workspace.RootOf(model)))
 		s.Say("%s", line)
 	}
 	return line
 }
 
 // OfferUpdate is TellIfOutdated, and asks whether to update the model.
-func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated string, err error) {
+func OfferUpdate(ctx context.Context, s cli.Streams, model string) (outdated i18n.Text, err error) {
 	added := tellIfAppOutdated(ctx, s, model)
 	if outdated = tellIfInitOutdated(ctx, s, model); outdated == "" {
 		return added, nil
@@ -315,8 +318,8 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 }
 
 // tellIfAppOutdated is TellIfOutdated for the images that add app wrote.
-func tellIfAppOutdated(ctx context.Context, s cli.Streams, model string) string {
-	line := edit.Outdated(ctx, model)
+func tellIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
+	line := i18n.Pending(edit.Outdated(ctx, model))
 	if line != "" {
 		s.Say("%s", line)
 	}
@@ -326,7 +329,7 @@ func tellIfAppOutdated(ctx context.Context, s cli.Streams, model string) string 
 // CreationError returns an error of creating dir in the language of the user, if it is a finding.
 func CreationError(s cli.Streams, dir string, err error) error {
 	if r := (scaffold.InvalidError{}); errors.As(err, &r) {
-		return fmt.Errorf("create %s: %s", dir, r.Message(s.Language()))
+		return i18n.Errorf("create %s: %s", dir, r.Message(s.Language()))
 	}
 	return err
 }

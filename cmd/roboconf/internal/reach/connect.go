@@ -3,7 +3,6 @@ package reach
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -78,7 +78,7 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 		return nil, err
 	}
 	if h.Platforms().ForTarget(e.Target).SharesHost { // recipes of the model would run there
-		return nil, fmt.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
+		return nil, i18n.Errorf("%s: its machines would be processes of %s, the host of its manager; "+
 			"use hosts or a container engine", deployment.In(dir, name), e.Manager)
 	}
 	if o.Allow == nil {
@@ -160,7 +160,7 @@ func (h *Host) ConnectFiles(cmd *cobra.Command, s cli.Streams, dir, environment 
 		})
 	}
 	if err != nil {
-		err = fmt.Errorf("check %s from %s: %w", environment, ManagerHost(dir, environment), err)
+		err = i18n.Errorf("check %s from %s: %w", environment, ManagerHost(dir, environment), err)
 	}
 	return d, err
 }
@@ -230,16 +230,17 @@ func (h *Host) Site(ctx context.Context, named string) (Deployed, error) {
 	folders, err := h.Chosen(ctx, args)
 	switch {
 	case err != nil && len(folders) > 0:
-		return Deployed{}, fmt.Errorf("find the deployment: choose one with --site, because another one is damaged: %w",
+		return Deployed{}, i18n.Errorf("find the deployment: choose one with --site, because another one is damaged: "+
+			"%w",
 			err)
 	case err != nil:
 		return Deployed{}, err
 	case len(folders) == 0:
-		return Deployed{}, fmt.Errorf(
+		return Deployed{}, i18n.Errorf(
 			"find the deployment: %w: nothing is deployed on this host; start with roboconf up DIR%s",
 			api.ErrNoDeployment, environment.ElsewhereHint(appdir.Current()))
 	case len(folders) > 1:
-		return Deployed{}, fmt.Errorf("find the deployment: there are %d on this host; choose one with --site",
+		return Deployed{}, i18n.Errorf("find the deployment: there are %d on this host; choose one with --site",
 			len(folders))
 	}
 	return folders[0], nil

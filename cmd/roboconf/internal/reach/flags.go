@@ -3,7 +3,6 @@ package reach
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -62,11 +62,11 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 	switch {
 	case cmd.Flags().Lookup("confirm") == nil:
 	case empty("at"):
-		return errors.New("--at is empty: name an environment, or leave the flag out for this host")
+		return i18n.Errorf("--at is empty: name an environment, or leave the flag out for this host")
 	case empty("site"):
-		return errors.New("--site is empty: name an application, or leave the flag out")
+		return i18n.Errorf("--site is empty: name an application, or leave the flag out")
 	case slices.ContainsFunc(args, blank) && (cmd.Name() != "do" || args[0] != "describe"):
-		return errors.New("an argument is empty: give it a value, or leave it out")
+		return i18n.Errorf("an argument is empty: give it a value, or leave it out")
 	}
 	return nil
 }
@@ -98,9 +98,10 @@ func (h *Host) PrependApplication(cmd *cobra.Command, named func(args []string) 
 		given := len(args) > 0 && (named == nil || named(args))
 		switch {
 		case given && h.isEnvironment(cmd, args[0]):
-			return fmt.Errorf("%s is an environment of this application: write --at %s", args[0], shellword.Join(args[0]))
+			return i18n.Errorf("%s is an environment of this application: write --at %s", args[0],
+				shellword.Join(args[0]))
 		case *application != "" && given:
-			return fmt.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
+			return i18n.Errorf("the application is named twice, as %s and by --site; leave one out", args[0])
 		case *application != "":
 			args = append([]string{*application}, args...)
 		case !given && named != nil:

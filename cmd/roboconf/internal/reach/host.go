@@ -2,10 +2,10 @@
 package reach
 
 import (
-	"fmt"
 	"os"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/environment/remote"
@@ -52,7 +52,7 @@ const ManageWord = "__manage"
 func (h *Host) Program(root string) (server.Program, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return server.Program{}, fmt.Errorf("find the agent program: %w", err)
+		return server.Program{}, i18n.Errorf("find the agent program: %w", err)
 	}
 	copies := ""
 	if home, err := os.UserHomeDir(); err == nil {

@@ -2,9 +2,9 @@ package reach
 
 import (
 	"context"
-	"fmt"
 	"os"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -23,7 +23,7 @@ func PodOf(dir string, e environment.Environment) (*managerpod.Pod, error) {
 	for element, other := range target.Each(e.Target) {
 		for _, key := range []string{kubeapi.KubeconfigKey, kubeapi.ContextKey, kubeapi.NamespaceKey} {
 			if other[key] != properties[key] && e.Manager.IsPod() {
-				return nil, fmt.Errorf("the target of %s has another %s, but the manager only has rights in its own "+
+				return nil, i18n.Errorf("the target of %s has another %s, but the manager only has rights in its own "+
 					"namespace; give all targets of %s the same", element, key, e.Name)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -34,7 +35,7 @@ func (h *Host) SiteToChange(cmd *cobra.Command, s cli.Streams) (Deployed, error)
 		return d, err
 	}
 	if named == "" && appdir.IsApplication(appdir.Current()) && !IsOfCurrentFolder(d) {
-		return d, fmt.Errorf("this application is not deployed, but %s is; to change that one, add --site %s",
+		return d, i18n.Errorf("this application is not deployed, but %s is; to change that one, add --site %s",
 			d.Name, shellword.File(deployment.In(d.Source, d.Environment)))
 	}
 	NameImplied(s, named, d)
@@ -58,7 +59,7 @@ func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 	c.Confirm = func(ctx context.Context, question error) (string, error) {
 		environment := api.Arg(question, "environment")
 		if terminal == nil {
-			return "", fmt.Errorf("%w; if that is right, add --confirm %s", question, shellword.Join(environment))
+			return "", i18n.Errorf("%w; if that is right, add --confirm %s", question, shellword.Join(environment))
 		}
 		for line := range strings.Lines(api.Arg(question, "steps")) {
 			if step, is := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "  "); is {

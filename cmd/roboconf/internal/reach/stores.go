@@ -2,11 +2,11 @@ package reach
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"strings"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
@@ -26,7 +26,7 @@ func Consent(dir string, allowAll bool) func([]trust.Use) error {
 		if err != nil || len(missing) == 0 {
 			return err
 		}
-		return fmt.Errorf("%w; allow that with roboconf up --trust, or roboconf trust add",
+		return i18n.Errorf("%w; allow that with roboconf up --trust, or roboconf trust add",
 			&trust.Needed{Folder: folder, Uses: missing})
 	}
 }

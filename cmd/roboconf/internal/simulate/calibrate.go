@@ -3,7 +3,6 @@ package simulate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/history"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/simulator/calibrate"
@@ -56,7 +56,8 @@ func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 		return err
 	}
 	if st.Recipes != deployment.Run {
-		return fmt.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, then roboconf up --recipes run", f.Name)
+		return i18n.Errorf("calibrate from %s: its recipes are only simulated; run roboconf down, "+
+			"then roboconf up --recipes run", f.Name)
 	}
 	events, err := history.Events(ctx, f.Client)
 	if err != nil {
@@ -64,7 +65,7 @@ func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 	}
 	learned := calibrate.Learn(events)
 	if len(learned) == 0 {
-		return fmt.Errorf("calibrate from %s: nothing was started yet", f.Name)
+		return i18n.Errorf("calibrate from %s: nothing was started yet", f.Name)
 	}
 	app, settings, err := appfiles.Runnable(s, f.Source)
 	if err != nil {
@@ -74,26 +75,26 @@ func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 	text, form, err := textfile.ReadFile(file)
 	switch {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("read %s: %w", file, cli.Cause(err))
+		return i18n.Errorf("read %s: %w", file, cli.Cause(err))
 	case !form.Readable():
-		return fmt.Errorf("read %s: %w", file, textfile.ErrEncoding)
+		return i18n.Errorf("read %s: %w", file, textfile.ErrEncoding)
 	}
 	next, told, err := calibrate.Rewrite(file, text, calibrate.Estimate(app.Graph, learned))
 	if err != nil {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		return fmt.Errorf("create the folder of the profile: %w", err)
+		return i18n.Errorf("create the folder of the profile: %w", err)
 	}
 	data, _ := form.Encode(next)
 	if err := workspace.ReplaceFile(file, string(data)); err != nil {
 		return err
 	}
 	for _, line := range told {
-		fmt.Fprintln(s.Out, line)
+		s.Print("%s", line)
 	}
 	if len(told) == 0 {
-		fmt.Fprintln(s.Out, "nothing changed: the profile is up to date")
+		s.Print("nothing changed: the profile is up to date")
 	}
 	p, err := profile.Parse(file, next)
 	if err != nil {
@@ -102,7 +103,7 @@ func learnFrom(ctx context.Context, s cli.Streams, f reach.Deployed) error {
 	took, started := calibrate.Started(events)
 	before, _ := calibrate.Predict(app, settings.Profile)
 	if after, starts := calibrate.Predict(app, p); started && starts {
-		fmt.Fprintf(s.Out, "everything was started after %s; the simulation now predicts %s, before it predicted %s\n",
+		s.Print("everything was started after %s; the simulation now predicts %s, before it predicted %s",
 			short(took), short(after), short(before))
 	}
 	return nil

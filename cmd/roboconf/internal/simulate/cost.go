@@ -2,17 +2,17 @@ package simulate
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/simulator"
 )
 
 // costOf says what the machines of a simulated run would cost in an environment.
-func costOf(h *reach.Host, r *simulator.Report, dir, name string) (string, error) {
+func costOf(h *reach.Host, r *simulator.Report, dir, name string) (i18n.Text, error) {
 	e, err := environment.Read(dir, name)
 	if err != nil {
 		return "", err
@@ -33,12 +33,12 @@ func costOf(h *reach.Host, r *simulator.Report, dir, name string) (string, error
 			unknown++
 		}
 	}
-	text := fmt.Sprintf("machines: %d, for %.1f hours in total", len(r.Machines), existed.Hours())
+	text := i18n.Textf("machines: %d, for %.1f hours in total", len(r.Machines), existed.Hours())
 	if currency != "" {
-		text += fmt.Sprintf(", %.2f %s", cost, currency)
+		text = i18n.Textf("%s, %.2f %s", text, cost, currency)
 	}
 	if unknown > 0 {
-		text += fmt.Sprintf("; %d of them have no price or not for all of their parts", unknown)
+		text = i18n.Textf("%s; %d of them have no price or not for all of their parts", text, unknown)
 	}
 	return text, nil
 }

@@ -3,8 +3,6 @@ package simulate
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -16,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/lsp"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -66,17 +65,18 @@ func LspCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error {
 	for i, way := range otherWays {
 		if o.elsewhere[i] != "" {
-			return fmt.Errorf("serve the editor: --%s is not supported, only the standard input and output; set the transport of the client to stdio", way)
+			return i18n.Errorf("serve the editor: --%s is not supported, only the standard input and output; "+
+				"set the transport of the client to stdio", way)
 		}
 	}
 	if !o.stdio {
-		return errors.New("serve the editor: --stdio=false is not supported")
+		return i18n.Errorf("serve the editor: --stdio=false is not supported")
 	}
 	logger := slog.New(slog.DiscardHandler)
 	if o.log != "" {
 		file, err := os.OpenFile(o.log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		if err != nil {
-			return fmt.Errorf("open the log %s: %w", o.log, cli.Cause(err))
+			return i18n.Errorf("open the log %s: %w", o.log, cli.Cause(err))
 		}
 		defer file.Close()
 		logger = slog.New(slog.NewTextHandler(file, nil))
@@ -86,7 +86,7 @@ func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error
 	})
 	switch {
 	case err != nil:
-		return fmt.Errorf("serve the editor: %w", err)
+		return i18n.Errorf("serve the editor: %w", err)
 	case code != cli.ExitFine:
 		return cli.ErrProblems
 	}
@@ -96,7 +96,8 @@ func (o lspOptions) run(ctx context.Context, s cli.Streams, h *reach.Host) error
 // simulateText simulates the deployment of the text in an editor, and returns the output of roboconf sim.
 func simulateText(ctx context.Context, dir string, r *load.Result, problems []diag.Problem) (string, error) {
 	if check.Blocked(problems) || !r.HasGraph {
-		return "", fmt.Errorf("simulate %s: it has %s; fix the severe ones first", filepath.Base(dir), report.Count(problems, diag.English))
+		return "", i18n.Errorf("simulate %s: it has %s; fix the severe ones first", filepath.Base(dir),
+			report.Count(problems, diag.English))
 	}
 	p, err := appfiles.ReadProfile(dir)
 	if err != nil {

@@ -2,7 +2,6 @@ package simulate
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -43,13 +43,14 @@ func (o *rolloutOptions) flags(cmd *cobra.Command) {
 
 // check refuses the flags that the kind of simulation would ignore.
 func (o rolloutOptions) check(cmd *cobra.Command) error {
-	names, format := []string{"from", "to", "at-once", "budget"}, "--%s needs the former files: add --from DIR"
+	names, format := []string{"from", "to", "at-once", "budget"}, i18n.Text("--%s needs the former files: add --from "+
+		"DIR")
 	if o.from != "" {
 		names = []string{"scenario", "until", "trace", "flapping", "save", "prices"}
 		format = "--%s and --from cannot be used together"
 	}
 	if at := slices.IndexFunc(names, cmd.Flags().Changed); at >= 0 {
-		return fmt.Errorf(format, names[at])
+		return i18n.Errorf(format, names[at])
 	}
 	return nil
 }
@@ -80,7 +81,7 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 		return err
 	}
 	if project := workspace.ProjectOf(dir); o.to != "" && !slices.Contains(environment.List(project), o.to) {
-		return fmt.Errorf("%s has no environment %s; %s", dir, o.to, appdir.EnvironmentsOf(project))
+		return i18n.Errorf("%s has no environment %s; %s", dir, o.to, appdir.EnvironmentsOf(project))
 	}
 	_, settings, err := appfiles.Runnable(s, dir)
 	if err != nil {

@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/workbench"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/parallel"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
@@ -66,11 +67,11 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch given := cmd.Flags().Changed; {
 			case given("stories") && o.stories < 1:
-				return errors.New("--stories must be 1 or more")
+				return i18n.Errorf("--stories must be 1 or more")
 			case o.time <= 0:
-				return errors.New("--time must be more than 0")
+				return i18n.Errorf("--time must be more than 0")
 			case o.open && o.format == "json":
-				return errors.New("--open and --format json cannot be used together")
+				return i18n.Errorf("--open and --format json cannot be used together")
 			case given("stories") && !given("time"):
 				o.time = 0
 			case !given("time"):
@@ -100,11 +101,11 @@ func (o testOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir 
 	}
 	for _, name := range o.stateful {
 		if app.Graph.Component(name) == nil {
-			return fmt.Errorf("--stateful: %s has no component %q", dir, name)
+			return i18n.Errorf("--stateful: %s has no component %q", dir, name)
 		}
 	}
 	if err := prepareReport(o.junit); err != nil {
-		return fmt.Errorf("--junit: %w", err)
+		return i18n.Errorf("--junit: %w", err)
 	}
 	folder, begun := filepath.Join(workspace.ProjectOf(dir), scenarioDir), time.Now()
 	settings.Seed, o.save = o.seed, cmp.Or(o.save, folder)
@@ -141,7 +142,7 @@ func prepareReport(file string) error {
 		return err
 	}
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return fmt.Errorf("%s is a folder; name a file", file)
+		return i18n.Errorf("%s is a folder; name a file", file)
 	}
 	return nil
 }
@@ -176,7 +177,7 @@ func playScenarios(
 ) (results []explore.Scenario, first *tui.Record, err error) {
 	entries, err := os.ReadDir(folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("read the scenarios: %w", err)
+		return nil, nil, i18n.Errorf("read the scenarios: %w", err)
 	}
 	var names []string
 	stories := map[string]*scenario.Story{}

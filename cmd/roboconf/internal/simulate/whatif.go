@@ -3,7 +3,6 @@ package simulate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -37,11 +37,11 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
-				return fmt.Errorf("name a change, such as stop /back/mysql; usage: roboconf %s", cmd.Use)
+				return i18n.Errorf("name a change, such as stop /back/mysql; usage: roboconf %s", cmd.Use)
 			}
 			change, err := scenario.Parse("", strings.Join(args[1:], " "))
 			if invalid, ok := errors.AsType[*scenario.Error](err); ok {
-				return fmt.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Message)
+				return i18n.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Message)
 			}
 			outcome, started, err := try(cmd.Context(), s, h, args[0], seed, change)
 			if err != nil {

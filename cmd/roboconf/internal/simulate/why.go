@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/api"
@@ -59,7 +60,7 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir, path string) error {
 	write, known := map[string]func(cli.Streams, whyView) error{"text": writeWhy, "json": writeWhyJSON}[o.format]
 	if !known {
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
 	if !o.pretend {
 		if v, there, err := whyThere(ctx, h, dir, path); there || err != nil {
@@ -71,7 +72,7 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir, 
 		return err
 	}
 	if model.Find(app.Instances, path) == nil {
-		return fmt.Errorf("find %s in %s: no such instance; there are %s", path, dir, strings.Join(paths(app), ", "))
+		return i18n.Errorf("find %s in %s: no such instance; there are %s", path, dir, strings.Join(paths(app), ", "))
 	}
 	settings.Seed = o.seed
 	v, err := why(ctx, app, settings, path)

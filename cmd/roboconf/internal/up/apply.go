@@ -11,8 +11,8 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -34,7 +34,7 @@ func (u *runner) bring(ctx context.Context) error {
 		if u.agreed != nil {
 			p, u.agreed = *u.agreed, nil
 		} else if p, err = u.propose(ctx); u.applying && u.environment != "" && errors.Is(err, api.ErrOtherPlan) {
-			return fmt.Errorf("the manager ended while it applied the plan %s, so only some steps may be done: "+
+			return i18n.Errorf("the manager ended while it applied the plan %s, so only some steps may be done: "+
 				"apply the plan above with --apply %s, or return with %s", u.apply, p.Digest, u.out.of.Command("back"))
 		} else if err != nil {
 			return err
@@ -86,21 +86,20 @@ func (u *runner) agree(ctx context.Context, p api.Plan) error {
 	if u.confirm == "" || !is {
 		return nil
 	}
-	question, harm := u.question(p), "This stops something that runs"
+	var harm i18n.Text = "This stops something that runs"
 	if p.LosesData {
-		harm += ", and can lose data"
+		harm = "This stops something that runs, and can lose data"
 	}
-	switch name := fmt.Sprintf("%s. To do it, type %s: ", harm, p.Confirm); {
+	question := i18n.Textf("%s. To do it, type %s: ", harm, p.Confirm)
+	switch {
 	case p.Confirm == "":
-		question += " [y/N] "
+		question = i18n.Textf("%s [y/N] ", u.question(p))
 	case u.back:
-		question += " " + name
-	default:
-		question = name
+		question = i18n.Join(" ", u.question(p), question)
 	}
 	u.out.lock() // events would scroll the question away
 	defer u.out.mu.Unlock()
-	fmt.Fprint(u.out.s.Err, question)
+	fmt.Fprint(u.out.s.Err, u.out.s.Text(question))
 	answer, err := cli.ReadLine(ctx, in, u.ended)
 	if answer = strings.TrimSpace(answer); p.Confirm != "" && answer == p.Confirm {
 		u.confirmed = answer
@@ -125,18 +124,18 @@ func (u *runner) adviseConsent(ctx context.Context, err error) error {
 	digest, losses := api.Arg(err, "digest"), strings.ReplaceAll(api.Arg(err, "losses"), "\n", "\n  ")
 	switch {
 	case errors.Is(err, api.ErrLosesData):
-		return fmt.Errorf("the plan can lose data, so nothing was changed:\n  %s\n"+
+		return i18n.Errorf("the plan can lose data, so nothing was changed:\n  %s\n"+
 			"if that is right, use --apply %s instead of --upgrade\n"+
 			"an environment can list components whose data never matter: disposable = COMPONENT", losses, digest)
 	case errors.Is(err, api.ErrConfirm) && losses != "":
-		return fmt.Errorf("the plan stops something that runs, and can lose data:\n  %s\n"+
+		return i18n.Errorf("the plan stops something that runs, and can lose data:\n  %s\n"+
 			"if that is right, use --apply %s instead of --yes", losses, digest)
 	case errors.Is(err, api.ErrConfirm):
-		return fmt.Errorf("the plan stops something that runs: "+
+		return i18n.Errorf("the plan stops something that runs: "+
 			"if that is right, use --upgrade or --apply %s instead of --yes", digest)
 	case errors.Is(err, api.ErrBadRequest) && u.upgrade:
 		if st, failed := u.c.Status(ctx); failed == nil && st.API < api.UpgradeVersion {
-			return errors.New("the manager is too old for --upgrade, so nothing was changed: " +
+			return i18n.Errorf("the manager is too old for --upgrade, so nothing was changed: " +
 				"push once without a token to replace it, or read the plan and use --apply")
 		}
 	}
@@ -248,11 +247,11 @@ func (u *runner) reload(ctx context.Context) (release int) {
 }
 
 // question returns the question about a plan. For a return, it names the version.
-func (o options) question(p api.Plan) string {
+func (o options) question(p api.Plan) i18n.Text {
 	if p.Version == nil {
 		return o.confirm
 	}
-	return fmt.Sprintf("Return to release %d, the version of %s?", p.Version.Release, p.Version.Time())
+	return i18n.Textf("Return to release %d, the version of %s?", p.Version.Release, p.Version.Time())
 }
 
 // askPermission returns the uses of the host of the manager that the user allows the application in a folder, by
@@ -266,9 +265,10 @@ func (o options) askPermission(
 		return nil, nil
 	case o.trust:
 	case in == nil:
-		return nil, fmt.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust or roboconf trust add", needed)
+		return nil, i18n.Errorf("%w; check the lines marked ! in the plan, "+
+			"then allow them with --trust or roboconf trust add", needed)
 	default:
-		fmt.Fprint(s.Err, locale.In(s.Language(), "Allow %s to use this host as shown in the lines marked !? [y/N]",
+		fmt.Fprint(s.Err, s.Text("Allow %s to use this host as shown in the lines marked !? [y/N]",
 			folder)+" ")
 		if answer, err := cli.ReadLine(ctx, in, down); err != nil || !cli.IsYes(answer) {
 			return nil, cmp.Or(err, error(needed))

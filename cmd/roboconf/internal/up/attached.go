@@ -9,10 +9,11 @@ import (
 	"syscall"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // errTerminalGone is the cause of a context that ended because nobody reads the output any more.
-var errTerminalGone = errors.New("the terminal is gone")
+var errTerminalGone = i18n.Errorf("the terminal is gone")
 
 // attached returns a context that also ends when the output has no more reader, as in "roboconf up | head", or when
 // the terminal is closed. Its cause is errTerminalGone then. Otherwise the system would kill the process.

@@ -1,7 +1,6 @@
 package up
 
 import (
-	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -9,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -30,11 +30,11 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.release < 1 && cmd.Flags().Changed("release") {
-				return errors.New("--release needs a number from 1 on; roboconf history lists them")
+				return i18n.Errorf("--release needs a number from 1 on; roboconf history lists them")
 			}
 			if !yes && !o.upgrade && o.apply == "" {
 				if !cli.IsTerminal(s.In) {
-					return errors.New("this is no terminal; add --yes or --upgrade")
+					return i18n.Errorf("this is no terminal; add --yes or --upgrade")
 				}
 				o.confirm = "Return to the last good version?"
 			}

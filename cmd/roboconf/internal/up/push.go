@@ -2,7 +2,6 @@ package up
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -86,11 +86,11 @@ func (o *options) environmentFlags(cmd *cobra.Command, to *string) {
 // push runs the application in an environment.
 func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bool) error {
 	if to == "" {
-		return fmt.Errorf("%s: name an environment with --to; %s", dir, appdir.EnvironmentsOf(dir))
+		return i18n.Errorf("%s: name an environment with --to; %s", dir, appdir.EnvironmentsOf(dir))
 	}
 	e, err := environment.Read(dir, to)
 	if errors.Is(err, environment.ErrNone) {
-		return fmt.Errorf("%w; to add it: %s", err, appdir.AddCommand(dir, shellword.Join(to)))
+		return i18n.Errorf("%w; to add it: %s", err, appdir.AddCommand(dir, shellword.Join(to)))
 	}
 	if err != nil {
 		return err
@@ -99,9 +99,10 @@ func (o *options) push(cmd *cobra.Command, s cli.Streams, dir, to string, yes bo
 	o.outdated = projects.TellIfOutdated(cmd.Context(), s, dir)
 	if !yes && !o.upgrade && o.apply == "" && !o.plan {
 		if !cli.IsTerminal(s.In) {
-			return errors.New("push: this is no terminal; add --yes, --upgrade, or --apply with the digest that --plan prints")
+			return i18n.Errorf("push: this is no terminal; add --yes, --upgrade, " +
+				"or --apply with the digest that --plan prints")
 		}
-		o.confirm = fmt.Sprintf("Do this in %s?", to)
+		o.confirm = i18n.Textf("Do this in %s?", to)
 	}
 	if err := checkManagerMoved(o.host, dir, e); err != nil {
 		return err
@@ -120,7 +121,7 @@ func checkManagerMoved(h *reach.Host, dir string, e environment.Environment) err
 		return err
 	}
 	if f, err := h.At(root).Find(deployment.In(dir, e.Name)); err == nil {
-		return fmt.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
+		return i18n.Errorf("%s runs with a manager on this host; first end that with roboconf down %s",
 			deployment.In(f.Name, e.Name), f.Domain)
 	}
 	return nil

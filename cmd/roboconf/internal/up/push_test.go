@@ -10,7 +10,8 @@ import (
 func TestQuestionOfBackNamesTheVersion(t *testing.T) {
 	o := options{back: true, confirm: "Return to the last good version?"}
 	v := &api.AppVersion{Release: 2, Applied: time.Date(2026, 3, 2, 8, 30, 5, 0, time.Local)}
-	if got := o.question(api.Plan{Version: v}); got != "Return to release 2, the version of 2026-03-02 08:30:05?" {
+	if got := o.question(api.Plan{Version: v}); got.String() != "Return to release 2, the version of 2026-03-02 "+
+		"08:30:05?" {
 		t.Error(got)
 	}
 	if got := o.question(api.Plan{}); got != o.confirm {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -123,7 +123,7 @@ func (u *runner) failedStop(ctx context.Context) error {
 	}
 	for _, i := range st.Instances {
 		if strings.HasPrefix(st.Rollout.Reason, i.Path+": "+lifecycle.Stop.String()+": ") {
-			return fmt.Errorf("restart %s", st.Rollout.Reason)
+			return i18n.Errorf("restart %s", st.Rollout.Reason)
 		}
 	}
 	return nil

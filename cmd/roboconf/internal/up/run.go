@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/signal"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -186,7 +186,7 @@ func (u *runner) connected(ctx context.Context) error {
 	if !u.alone && (u.watch || u.trace != "") {
 		stop()
 		work.Wait()
-		return fmt.Errorf("%w (process %d); wait until it is done, or end it", api.ErrHeld, st.Pid)
+		return i18n.Errorf("%w (process %d); wait until it is done, or end it", api.ErrHeld, st.Pid)
 	}
 	err = u.lost(ctx, u.work(ctx))
 	if u.alone || err != nil && ctx.Err() == nil {
@@ -267,7 +267,7 @@ func (u *runner) work(ctx context.Context) error {
 		return cli.ErrProblems
 	}
 	if err == nil && u.outdated != "" && !u.back {
-		u.out.say("the deployment still differs from the project: " + u.outdated)
+		u.out.say("the deployment still differs from the project: " + u.outdated.String())
 		return cli.ErrProblems
 	}
 	return err
@@ -400,7 +400,7 @@ func (u *runner) end(ctx context.Context, why error) error {
 	}
 	u.out.say("undeploying " + u.name + "; press Ctrl-C to exit at once")
 	if err := down(); err != nil {
-		return fmt.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.Removal())
+		return i18n.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.Removal())
 	}
 	u.out.say(u.name + " is undeployed and its machines are removed")
 	display.SayVolumes(u.out.s, u.out.of, removal)

@@ -2,13 +2,13 @@ package up
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
@@ -36,7 +36,7 @@ func (u *runner) askSecrets(ctx context.Context, names []string) error {
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("its machines need secrets that are not stored yet; store them first:\n  %s",
+		return i18n.Errorf("its machines need secrets that are not stored yet; store them first:\n  %s",
 			strings.Join(missing, "\n  "))
 	}
 	return nil

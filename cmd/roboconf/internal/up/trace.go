@@ -1,11 +1,11 @@
 package up
 
 import (
-	"fmt"
 	"os"
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -28,7 +28,7 @@ func newRecorder(file string) (*recorder, error) {
 	}
 	f, err := os.Create(file)
 	if err != nil {
-		return nil, fmt.Errorf("save the trace in %s: %w", file, cli.Cause(err))
+		return nil, i18n.Errorf("save the trace in %s: %w", file, cli.Cause(err))
 	}
 	return &recorder{file: f, lines: trace.NewEncoder(f), began: time.Now()}, nil
 }
@@ -58,7 +58,7 @@ func (r *recorder) event(e feed.Event) {
 
 func (r *recorder) write(e trace.Entry) {
 	if err := r.lines.Encode(e); err != nil && r.err == nil {
-		r.err = fmt.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
+		r.err = i18n.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
 	}
 }
 
@@ -68,7 +68,7 @@ func (r *recorder) close() error {
 		return nil
 	}
 	if err := r.file.Close(); err != nil && r.err == nil {
-		r.err = fmt.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
+		r.err = i18n.Errorf("save the trace in %s: %w", r.file.Name(), cli.Cause(err))
 	}
 	return r.err
 }

@@ -4,7 +4,6 @@ package up
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"log/slog"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
@@ -32,11 +32,11 @@ type options struct {
 	machines                               platform.Kind
 	broker, recipes, until, format, domain string
 	apply                                  string
-	environment                            string   // "" for this host
-	as                                     string   // folder of the user, if this is a copy on the host of the manager
-	flagsOfPlan                            []string // the flags that the user gave, which roboconf up --apply needs again
-	confirm                                string   // question before a plan is applied; "" for none
-	outdated                               string   // see TellIfOutdated
+	environment                            string    // "" for this host
+	as                                     string    // folder of the user, if this is a copy on the host of the manager
+	flagsOfPlan                            []string  // the flags that the user gave, which roboconf up --apply needs again
+	confirm                                i18n.Text // question before a plan is applied; "" for none
+	outdated                               i18n.Text // see TellIfOutdated
 	plan                                   bool
 	diff                                   bool // with plan: only the steps, and ErrProblems if there are any
 	faults                                 bool // plans say what a fault during them would do
@@ -149,30 +149,30 @@ func (o *options) flags(cmd *cobra.Command) {
 func (o options) check() error {
 	switch {
 	case o.format != "text" && o.format != "json":
-		return fmt.Errorf("unknown format %q: use one of text, json", o.format)
+		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	case o.until != "" && o.until != "started":
-		return fmt.Errorf("unknown value %q for --until: use started", o.until)
+		return i18n.Errorf("unknown value %q for --until: use started", o.until)
 	case o.recipes != "" && o.recipes != deployment.Simulated && o.recipes != deployment.Run:
-		return fmt.Errorf("unknown value %q for --recipes: use pretend or run", o.recipes)
+		return i18n.Errorf("unknown value %q for --recipes: use pretend or run", o.recipes)
 	case o.environment == "" && o.machines != "" && !o.host.Platforms().Find(o.machines).Local:
-		return fmt.Errorf("unknown value %q for --machines: use %s",
+		return i18n.Errorf("unknown value %q for --machines: use %s",
 			o.machines, strings.Join(o.host.Platforms().Local(), " or "))
 	case o.plan && (o.apply != "" || o.until != "" || o.watch || o.scenario != ""):
-		return errors.New("--plan cannot be used with --apply, --until, --watch or --scenario")
+		return i18n.Errorf("--plan cannot be used with --apply, --until, --watch or --scenario")
 	case o.apply != "" && o.scenario != "":
-		return errors.New("--apply and --scenario cannot be used together")
+		return i18n.Errorf("--apply and --scenario cannot be used together")
 	case o.until != "" && o.watch:
-		return errors.New("--until and --watch cannot be used together")
+		return i18n.Errorf("--until and --watch cannot be used together")
 	case o.atOnce && (o.watch || o.scenario != ""):
-		return errors.New("--at-once cannot be used with --watch or --scenario")
+		return i18n.Errorf("--at-once cannot be used with --watch or --scenario")
 	case (o.reports == "") != (o.reportsTo == ""):
-		return errors.New("--reports and --reports-to must be used together")
+		return i18n.Errorf("--reports and --reports-to must be used together")
 	case o.scenario != "" && (o.until != "" || o.watch):
-		return errors.New("--scenario cannot be used with --until or --watch")
+		return i18n.Errorf("--scenario cannot be used with --until or --watch")
 	case o.grace < time.Second:
-		return fmt.Errorf("--grace %s is too short: the minimum is 1s", o.grace)
+		return i18n.Errorf("--grace %s is too short: the minimum is 1s", o.grace)
 	case o.beat < 10*time.Millisecond:
-		return fmt.Errorf("--beat %s is too short: the minimum is 10ms", o.beat)
+		return i18n.Errorf("--beat %s is too short: the minimum is 10ms", o.beat)
 	case o.broker == "":
 		return nil
 	}
@@ -208,10 +208,10 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	}
 	defer func() { err = errors.Join(err, disconnect()) }()
 	if o.watch && d.Environment != "" {
-		return fmt.Errorf("--watch never applies files to the environment %s; use roboconf push", d.Environment)
+		return i18n.Errorf("--watch never applies files to the environment %s; use roboconf push", d.Environment)
 	}
 	if o.scenario != "" && local == nil {
-		return errors.New("--scenario needs the folder of an application whose manager runs on this host")
+		return i18n.Errorf("--scenario needs the folder of an application whose manager runs on this host")
 	}
 	dir, o.attached = d.Source, o.attached || o.verbose
 	u := &runner{options: o, dir: dir, c: d.Client, out: newWriter(s, o.selector(dir), o.format)}

@@ -2,11 +2,11 @@ package userconfig
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
 	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/samples"
 	"github.com/roboconf/workbench/tui"
 )
@@ -15,17 +15,17 @@ import (
 func Sample(s samples.Sample, env func(string) string) (string, error) {
 	home, err := DataHome(env)
 	if err != nil {
-		return "", fmt.Errorf("open the sample %s: %w; use roboconf new NAME --from %[1]s", s.Name, err)
+		return "", i18n.Errorf("open the sample %s: %w; use roboconf new NAME --from %[1]s", s.Name, err)
 	}
 	dir := filepath.Join(home, "samples", s.Name)
 	if _, err := os.Stat(dir); err == nil {
 		return dir, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
-		return "", fmt.Errorf("open the sample %s: create %s: %w", s.Name, filepath.Dir(dir), errors.Unwrap(err))
+		return "", i18n.Errorf("open the sample %s: create %s: %w", s.Name, filepath.Dir(dir), errors.Unwrap(err))
 	}
 	if err := scaffold.Copy(dir, s, ""); err != nil {
-		return "", fmt.Errorf("open the sample %s: create %s: %w", s.Name, dir, err)
+		return "", i18n.Errorf("open the sample %s: create %s: %w", s.Name, dir, err)
 	}
 	return dir, nil
 }
@@ -66,7 +66,7 @@ func tourCopy() (string, error) {
 	}
 	dir, err := os.MkdirTemp("", tourPrefix)
 	if err != nil {
-		return "", fmt.Errorf("begin the tour: %w", err)
+		return "", i18n.Errorf("begin the tour: %w", err)
 	}
 	dir = filepath.Join(dir, lamp.Name)
 	return dir, scaffold.Copy(dir, lamp, "")

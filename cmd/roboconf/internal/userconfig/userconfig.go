@@ -18,6 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/autosave"
 	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/tui"
@@ -95,10 +96,10 @@ func (p Store) readSettings() (string, textfile.Form, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return "", form, nil
 	case err == nil && !form.Readable():
-		err = fmt.Errorf("%s: %w", p.file, textfile.ErrEncoding)
+		err = i18n.Errorf("%s: %w", p.file, textfile.ErrEncoding)
 	}
 	if err != nil {
-		return "", form, fmt.Errorf("read the settings: %w", err)
+		return "", form, i18n.Errorf("read the settings: %w", err)
 	}
 	return text, form, nil
 }
@@ -106,7 +107,7 @@ func (p Store) readSettings() (string, textfile.Form, error) {
 // Set saves one setting. The rest of the file does not change.
 func (p Store) Set(name, value string) error {
 	if p.file == "" {
-		return errors.New("save the setting: there is no folder for it; set XDG_CONFIG_HOME")
+		return i18n.Errorf("save the setting: there is no folder for it; set XDG_CONFIG_HOME")
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,7 +116,7 @@ func (p Store) Set(name, value string) error {
 		return err
 	}
 	if settings.IsNewer(text) {
-		return fmt.Errorf("remember the choice: %s is of a newer version of roboconf", p.file)
+		return i18n.Errorf("remember the choice: %s is of a newer version of roboconf", p.file)
 	}
 	if text == "" {
 		text = settings.Header + "\n# Settings of the workbench. Changes take effect at once. docs/settings.md lists all settings.\n"
@@ -127,13 +128,13 @@ func (p Store) Set(name, value string) error {
 // replace writes a file atomically.
 func replace(file string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		return fmt.Errorf("write %s: %w", file, err)
+		return i18n.Errorf("write %s: %w", file, err)
 	}
 	if at, err := filepath.EvalSymlinks(file); err == nil {
 		file = at // follow a link, as in a repository of dot files
 	}
 	if err := atomicfile.Write(file, data, 0o600); err != nil {
-		return fmt.Errorf("write %s: %w", file, err)
+		return i18n.Errorf("write %s: %w", file, err)
 	}
 	return nil
 }

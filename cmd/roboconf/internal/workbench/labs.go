@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/external"
 	"github.com/roboconf/workbench/runtime/api"
@@ -88,7 +88,7 @@ func (l *labs) opener(
 func (l *labs) connect(ctx context.Context, reference string, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
 	self, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("find the program for shells: %w", err)
+		return nil, i18n.Errorf("find the program for shells: %w", err)
 	}
 	opening, opened := context.WithCancel(ctx)
 	defer opened()
@@ -111,10 +111,10 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	}
 	in.Build = func(ctx context.Context, progress func(string)) error {
 		if reason := scaffold.Outdated(ctx, d.Source, os.LookupEnv); reason != "" {
-			return errors.New(reason + "; ^K I updates the model")
+			return i18n.Errorf("%s; ^K I updates the model", reason)
 		}
 		if reason := edit.Outdated(ctx, d.Source); reason != "" {
-			return errors.New(reason)
+			return i18n.Errorf("%s", reason)
 		}
 		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices, Progress: progress}.RunSaved(ctx)
 	}

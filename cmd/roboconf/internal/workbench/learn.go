@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 	"github.com/roboconf/workbench/course"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui"
 )
 
@@ -82,7 +83,8 @@ func chosenCourse(args []string) (*tui.Course, error) {
 	if len(args) > 0 && c.Find(args[0]) < 0 {
 		theirs, err := openCourse(args[0])
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s is neither an exercise nor a file with exercises; see roboconf learn list", args[0])
+			return nil, i18n.Errorf("%s is neither an exercise nor a file with exercises; see roboconf learn list",
+				args[0])
 		}
 		if err != nil {
 			return nil, err
@@ -93,7 +95,7 @@ func chosenCourse(args []string) (*tui.Course, error) {
 		return c, nil
 	}
 	if c.Begin = c.Find(args[0]) + 1; c.Begin == 0 || len(args) > 1 {
-		return nil, fmt.Errorf("there is no exercise %s; see roboconf learn list", args[len(args)-1])
+		return nil, i18n.Errorf("there is no exercise %s; see roboconf learn list", args[len(args)-1])
 	}
 	return c, nil
 }
@@ -102,7 +104,7 @@ func chosenCourse(args []string) (*tui.Course, error) {
 func openCourse(path string) (*course.Course, error) {
 	c, err := course.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the exercises of %s: %w", path, err)
+		return nil, i18n.Errorf("read the exercises of %s: %w", path, err)
 	}
 	return c, nil
 }
@@ -196,11 +198,8 @@ func proven(path string) (*course.Course, error) {
 	return c, err
 }
 
-func howMany(c *course.Course) string {
-	if len(c.Exercises) == 1 {
-		return "1 exercise"
-	}
-	return fmt.Sprintf("%d exercises", len(c.Exercises))
+func howMany(c *course.Course) i18n.Text {
+	return i18n.Plural(len(c.Exercises), "%d exercise", "%d exercises")
 }
 
 func learnPack(s cli.Streams) *cobra.Command {
@@ -217,13 +216,13 @@ func learnPack(s cli.Streams) *cobra.Command {
 			}
 			c, err := proven(args[0])
 			if err != nil {
-				return fmt.Errorf("pack %s: fix these problems first:\n%w", args[0], err)
+				return i18n.Errorf("pack %s: fix these problems first:\n%w", args[0], err)
 			}
 			if out == "" {
 				out = c.Name + course.Extension
 			}
 			if err := cli.WriteWhole(out, func(w io.Writer) error { return course.Pack(w, os.DirFS(args[0])) }); err != nil {
-				return fmt.Errorf("pack %s: %w", args[0], err)
+				return i18n.Errorf("pack %s: %w", args[0], err)
 			}
 			s.Say("created %s with %s; open it with: roboconf learn %[1]s", out, howMany(c))
 			return nil
@@ -246,7 +245,7 @@ func learnUnpack(s cli.Streams) *cobra.Command {
 			}
 			files, err := course.Unpack(packed)
 			if err != nil {
-				return fmt.Errorf("unpack %s: %w", args[0], err)
+				return i18n.Errorf("unpack %s: %w", args[0], err)
 			}
 			if err := course.Lay(args[1], files); err != nil {
 				return err

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"time"
 
@@ -23,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/setup"
@@ -38,7 +38,7 @@ func Open(ctx context.Context, s cli.Streams, h *reach.Host, args []string, trac
 	go cell.Prepare()
 	if traced != "" {
 		if len(args) == 0 {
-			return fmt.Errorf("show %s: also give the folder of its application", traced)
+			return i18n.Errorf("show %s: also give the folder of its application", traced)
 		}
 		record, err := tui.ReadRecord(traced)
 		if err != nil {
@@ -107,7 +107,7 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 		return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
 	}
 	if !terminal {
-		return errors.New("open the workbench: this is not a terminal; use --plain, or see roboconf help")
+		return i18n.Errorf("open the workbench: this is not a terminal; use --plain, or see roboconf help")
 	}
 	cfg.WaitForSettings, cfg.Tour = own.Watch(ctx), own.Tour()
 	err := tui.Show(ctx, cfg, s.In, s.Out)
@@ -121,7 +121,7 @@ func openAll(cfg *tui.Config, dir string) error {
 		dirs = []string{dir} // an empty folder can become an application
 	}
 	if cfg.Group, err = workspace.OpenGroup(dirs...); err != nil {
-		return fmt.Errorf("open %s: %w", dir, err)
+		return i18n.Errorf("open %s: %w", dir, err)
 	}
 	cfg.Workspace = cfg.Group.Workspaces()[0]
 	return nil
