@@ -210,3 +210,6 @@ func (b *Bench) over(how string) live.Work {
 		return b.Refuses
 	}
 }
+
+func (b *Bench) Kind() live.Kind { return live.Deployment }
+func (b *Bench) Busy() bool      { return b.View().Moving() }

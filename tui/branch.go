@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/session"
@@ -61,13 +62,13 @@ func (rs *runs) perform(steps []scenario.Step) {
 				r.path = pathOf(s.Op)
 			}
 			rs.run.Do(s.Op)
-			rs.ranOp(s.Op)
+			rs.ranStep("do", scenario.Words(s.Op))
 		case scenario.Break:
 			if err := rs.run.Break(s.Fault); err != nil {
 				rs.message = pane.Tell{Text: err.Error(), Problem: true}
 				return // later steps depend on it
 			}
-			rs.ranFault(s.Fault)
+			rs.ranStep("fault", s.Fault.Fault())
 			r.expected = riskOf(s, nil) == disrupts
 		case scenario.Load:
 			if err := rs.sim.Load(s); err != nil {
@@ -97,11 +98,11 @@ func (rs *runs) showSession(s *session.Session) {
 // changePast offers to continue the simulation from the displayed entry with a change. It returns false if the
 // present is displayed.
 func (rs *runs) changePast(change scenario.Step) bool {
-	switch {
-	case rs.past.view == nil:
+	if rs.past.view == nil {
 		return false
-	case rs.lab != nil:
-		rs.message = pane.Tell{Text: "what is past cannot be changed; Esc returns to the present"}
+	}
+	if off := rs.kind().Lacks(live.ChangePast).String(); off != "" {
+		rs.message = pane.Tell{Text: off}
 		return true
 	}
 	kept := "The run as it is now is kept: ^K h leads back to it."

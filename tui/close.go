@@ -1,25 +1,17 @@
 package tui
 
 import (
+	"cmp"
 	"errors"
-	"slices"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// noLab is the reason of actions that need a lab or an environment.
-const noLab = "no lab or environment is open"
-
 // closeActions returns the actions that end the work with a lab or an environment.
 func (rs *runs) closeActions() []pane.Action {
-	off := rs.jobs.busy()
-	if rs.lab == nil {
-		off = noLab
-	}
+	off := cmp.Or(rs.kind().Lacks(live.Close).String(), rs.jobs.busy())
 	return []pane.Action{
 		act("run.close", "", "Close the deployment: it keeps running", off, func() { rs.closeLab(func() {}) }),
 		act("run.destroy", "", "Destroy the deployment: remove its machines", off, rs.destroy),
@@ -104,9 +96,7 @@ func (rs *runs) closeLab(then func()) {
 	}
 	l := rs.option
 	after := rs.running(l, l.where()+" keeps running; "+l.again()+" opens it again")
-	runs := slices.ContainsFunc(rs.lab.View().Statuses, func(s manager.Status) bool {
-		return s.State != lifecycle.NotDeployed
-	})
+	runs := !rs.lab.View().Empty()
 	if !runs {
 		after = l.where() + " is closed"
 	}

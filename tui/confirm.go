@@ -91,9 +91,9 @@ func (rs *runs) confirm(c pane.Confirm, then func()) {
 		if rs.run != run {
 			return nil
 		}
-		if lab := rs.lab; lab != nil {
-			lab.Confirm(c.Name)
-			defer lab.Confirm("")
+		if run != nil {
+			run.Confirm(c.Name)
+			defer run.Confirm("")
 		}
 		then()
 		return nil

@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -18,10 +19,7 @@ var consoleViews = map[string]api.ConsoleView{
 
 // consoleAction opens the console of the deployment at the selected instance, with the view of the focused pane.
 func (rs *runs) consoleAction() pane.Action {
-	off := ""
-	if rs.lab == nil {
-		off = "only a deployment has a console"
-	}
+	off := rs.kind().Lacks(live.Console).String()
 	return act("run.console", "", "Open the web console", off, func() {
 		lab, browse := rs.lab, rs.cfg.Browse
 		page := api.ConsolePage{Path: rs.sel.Instance, View: consoleViews[rs.focusedID()]}

@@ -58,7 +58,7 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 				return
 			}
 			lines := append([]overlay.Line{{}, heading}, rs.remedyLines(c)...)
-			if v.Past != nil && rs.lab != nil { // the past of a lab cannot be changed
+			if v.Past != nil && rs.kind().Lacks(live.ChangePast).String() != "" {
 				page.Amend(lines)
 				return
 			}

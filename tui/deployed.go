@@ -109,15 +109,14 @@ func (rs *runs) labOff(l Lab) string {
 // removed it.
 func (rs *runs) forgetRemovedLab() {
 	ws, find := rs.ws, rs.cfg.Deployments
-	closed := func() bool { return rs.lab == nil || rs.inEnvironment() }
-	if find == nil || !closed() {
+	if find == nil || rs.inLocalLab() {
 		return
 	}
 	rs.later(func() tea.Msg {
 		found := find(context.Background(), ws.Dir())
 		exists := slices.ContainsFunc(found, func(d Deployment) bool { return d.Lab.Environment == "" })
 		return outcome(func() {
-			if rs.ws == ws && closed() && !exists {
+			if rs.ws == ws && !rs.inLocalLab() && !exists {
 				rs.noteDeployed(Lab{}, false)
 			}
 		})

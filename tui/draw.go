@@ -163,8 +163,8 @@ func (m *Model) drawRun(left int) int {
 	text, role := m.problemCount()
 	if m.jobs.job != nil {
 		run := ""
-		if m.runs.lab != nil {
-			run = m.runSummary(m.runs.lab.View(), 0) + "  "
+		if m.runs.kind() == live.Deployment {
+			run = m.runSummary(m.runs.run.View(), 0) + "  "
 		}
 		text = run + m.jobs.progress(m.layout.w-left-cell.Width(run+text)-3) + "  " + text
 	} else if v := m.runs.current(); v != nil && v.Past != nil {
@@ -212,7 +212,7 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 	if name := m.runs.option.Environment; name != "" {
 		run = cell.Cut(strings.ToUpper(name), m.layout.w/5, g.Ellipsis)
 	}
-	if m.runs.sim != nil {
+	if m.runs.kind() == live.Simulation {
 		run += " " + pane.Clock(v.Now)
 	}
 	if v.Silent {

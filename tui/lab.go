@@ -13,10 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -289,25 +286,14 @@ func (rs *runs) visit(url string) {
 	})
 }
 
-// ranOp adds the command of an operation to the Commands pane. For a simulation, that is a command with the whole
-// scenario.
-func (rs *runs) ranOp(op manager.Op) {
-	line := scenario.Words(op)
-	if rs.lab != nil {
-		rs.ran("asked for: "+line, append([]string{"do", "--site", rs.deployed()}, strings.Fields(line)...)...)
+// ranStep adds an operation or a fault to the Commands pane, as the words of a command. For a simulation, it adds a
+// command with the whole scenario.
+func (rs *runs) ranStep(command, line string) {
+	if rs.kind() == live.Simulation {
+		rs.noteScenario(line)
 		return
 	}
-	rs.noteScenario(line)
-}
-
-// ranFault is like ranOp for a fault that was injected or ended.
-func (rs *runs) ranFault(f fault.Fault) {
-	if rs.lab != nil {
-		command := append([]string{"fault", "--site", rs.deployed()}, strings.Fields(f.Fault())...)
-		rs.ran("asked for: "+f.Fault(), command...)
-		return
-	}
-	rs.noteScenario(f.Fault())
+	rs.ran("asked for: "+line, append([]string{command, "--site", rs.deployed()}, strings.Fields(line)...)...)
 }
 
 // noteScenario adds the command that repeats the whole simulation. last describes the latest request.
@@ -323,7 +309,7 @@ func (rs *runs) noteScenario(last string) {
 func (rs *runs) readLog(r pane.ReadLog) {
 	rs.panes["logs"].Update(r)
 	rs.focus("logs")
-	if rs.lab != nil {
+	if rs.kind() == live.Deployment {
 		rs.ran("read what was printed", "logs", "--site", rs.deployed(), r.Path)
 	}
 }

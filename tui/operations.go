@@ -55,11 +55,11 @@ func (rs *runs) chooseBinding(list []live.External) {
 
 // setLoad sets what the probes of the simulation measure.
 func (rs *runs) setLoad(l scenario.Load) {
-	switch {
+	switch off := rs.kind().Lacks(live.SetLoad).String(); {
 	case rs.current() == nil:
 		rs.message = pane.Tell{Text: pane.NothingRuns}
-	case rs.sim == nil:
-		rs.message = pane.Tell{Text: "probes measure the real load: only a simulation can set it", Problem: true}
+	case off != "":
+		rs.message = pane.Tell{Text: off, Problem: true}
 	case rs.changePast(l):
 	default:
 		if err := rs.sim.Load(l); err != nil {

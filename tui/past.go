@@ -110,7 +110,7 @@ func (rs *runs) timeActions() []pane.Action {
 	if here == "" && !rs.past.away() {
 		here = "this is the present"
 	}
-	branch := pane.First(off, rs.virtualOff())
+	branch := pane.First(off, rs.kind().Lacks(live.Branch).String())
 	if !rs.past.record {
 		branch = pane.First(here, branch)
 	}
@@ -134,14 +134,6 @@ func (rs *runs) timeActions() []pane.Action {
 		act("time.save", "", "Save the trace of this run in a file", off, rs.askWhereToSave),
 		act("time.open", "", "Open the trace of a run", rs.recordOff(), rs.askWhatToOpen),
 	}
-}
-
-// virtualOff explains why the run cannot continue from a past state; "" if it can.
-func (rs *runs) virtualOff() string {
-	if rs.lab != nil {
-		return "only a simulation can go on from its past"
-	}
-	return ""
 }
 
 // stepBack shows the previous entry, or the last one if the present is shown.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
-	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -12,7 +11,6 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -132,8 +130,7 @@ func (p *Plain) Type(line string) tea.Cmd {
 // Busy reports whether something is in progress that will end: a job, a simulation that is not idle, or a lab in
 // which an instance is changing its state.
 func (p *Plain) Busy() bool {
-	moving := func(s manager.Status) bool { return s.State.Transitive() }
-	return p.m.jobs.job != nil || p.m.runs.sim != nil && p.m.runs.sim.Awake() || p.m.runs.lab != nil && slices.ContainsFunc(p.m.runs.lab.View().Statuses, moving)
+	return p.m.jobs.job != nil || p.m.runs.run != nil && p.m.runs.run.Busy()
 }
 
 // Take returns the lines to print, and clears them.

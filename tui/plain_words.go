@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -88,7 +89,7 @@ func (p *Plain) command(line string) {
 // simulate starts a simulation, or continues the open one.
 func (p *Plain) simulate(string) {
 	id := "run.simulate"
-	if p.m.runs.sim != nil {
+	if p.m.runs.kind() == live.Simulation {
 		id = "run.start"
 	}
 	p.act(p.action(id), "")

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -38,10 +39,7 @@ func (rs *runs) reloadActions() []pane.Action {
 	if rs.inEnvironment() {
 		never = "an environment is never reloaded: F5 shows the plan"
 	}
-	now := never
-	if rs.lab == nil {
-		now = "no lab is open"
-	}
+	now := cmp.Or(rs.kind().Lacks(live.Reload).String(), never)
 	return []pane.Action{
 		act("run.reload", "shift+f4", "Reload now: save, then upgrade the outdated instances", now, func() {
 			rs.texts.savedAll(func() { rs.reloadDue = reloadWanted })
@@ -51,7 +49,7 @@ func (rs *runs) reloadActions() []pane.Action {
 }
 
 // inLocalLab reports whether the open run is a lab of this host.
-func (rs *runs) inLocalLab() bool { return rs.lab != nil && !rs.inEnvironment() }
+func (rs *runs) inLocalLab() bool { return rs.kind() == live.Deployment && !rs.inEnvironment() }
 
 // liveReload reports whether saved files are applied to the open run at once.
 func (rs *runs) liveReload() bool { return rs.inLocalLab() && settings.LiveReload(rs.cfg.Preferences) }

@@ -29,8 +29,8 @@ type runs struct {
 	edits *edits
 
 	run      live.Run         // nil if no run is open
-	sim      *session.Session // the run, if it is a simulation
-	lab      live.Lab         // the run, if it is a deployment
+	sim      *session.Session // the run, if it is a simulation: controls its time
+	lab      live.Lab         // the run, if it is a deployment: controls its connection
 	option   Lab              // the option with which lab was opened
 	attached bool             // lab was found running, and the user has not chosen it since
 	past     pastView         // the past state that is shown
@@ -98,6 +98,9 @@ func (rs *runs) forget() {
 	rs.deployedIn = nil
 }
 
+// kind returns the kind of the open run.
+func (rs *runs) kind() live.Kind { return live.KindOf(rs.run) }
+
 // clear removes the open run.
 func (rs *runs) clear() {
 	rs.run, rs.sim, rs.lab, rs.option, rs.past, rs.branches = nil, nil, nil, Lab{}, pastView{}, branches{}
@@ -111,17 +114,25 @@ const firstSpeed session.Speed = 5
 // past.
 func (rs *runs) start() {
 	switch {
-	case rs.past.record, rs.sim != nil && rs.past.view != nil:
+	case rs.branchesOnStart():
 		rs.goOn()
 	case rs.run == nil, rs.choosesFirst():
 		rs.begin()
-	case rs.lab != nil || rs.run.View().Behind:
+	case rs.mayDiffer():
 		rs.propose(consent{})
 	default:
 		rs.sim.Pause(false)
 		rs.showRun()
 	}
 }
+
+// branchesOnStart reports whether F5 goes on from the past moment that is shown.
+func (rs *runs) branchesOnStart() bool {
+	return rs.past.view != nil && rs.kind().Lacks(live.Branch).String() == ""
+}
+
+// mayDiffer reports whether the run may differ from the files. For a deployment, only a plan can tell.
+func (rs *runs) mayDiffer() bool { return rs.kind() == live.Deployment || rs.run.View().Behind }
 
 // choosesFirst reports whether F5 offers the plan of the open lab among the other runs, instead of showing it at once.
 func (rs *runs) choosesFirst() bool { return rs.attached || rs.inEnvironment() }
@@ -142,11 +153,11 @@ func (rs *runs) begin() {
 	switch {
 	case !rs.checkModel("run"):
 		return
-	case len(rs.cfg.Labs) == 0 && rs.lab == nil:
+	case len(rs.cfg.Labs) == 0 && rs.kind() != live.Deployment:
 		rs.simulate()
 		return
 	}
-	if rs.cfg.PrepareLab != nil && rs.lab == nil {
+	if rs.cfg.PrepareLab != nil && rs.kind() != live.Deployment {
 		rs.later(func() tea.Msg { rs.cfg.PrepareLab(); return nil })
 	}
 	c := pane.Choose{Title: "Run " + rs.snap.Result.App.Descriptor.Name, Again: "f5", Options: []pane.Action{
@@ -166,7 +177,7 @@ func (rs *runs) begin() {
 			c.At = i + 1
 		}
 	}
-	if rs.lab != nil {
+	if rs.kind() == live.Deployment {
 		c.Lines = []string{rs.option.where() + " keeps running if you choose another run."}
 	}
 	if slices.ContainsFunc(rs.cfg.Labs, func(l Lab) bool { return rs.labOff(l) != "" }) {
@@ -265,7 +276,7 @@ func (rs *runs) stop() {
 	case rs.jobs.job != nil:
 		rs.jobs.job.cancel()
 		rs.message = pane.Tell{Text: rs.jobs.job.what + ": cancelling"}
-	case rs.lab != nil:
+	case rs.kind() == live.Deployment:
 		rs.askToEnd()
 	case rs.past.record:
 		rs.runEnded("the trace is closed")
@@ -326,10 +337,7 @@ func (rs *runs) runActions() []pane.Action {
 	if rs.run == nil {
 		none = pane.NothingRuns
 	}
-	virtual := none
-	if rs.lab != nil {
-		virtual = "only a simulation can be paused"
-	}
+	virtual := cmp.Or(none, rs.kind().Lacks(live.Pause).String())
 	if rs.past.view != nil {
 		virtual = pane.First(virtual, "time is paused while you look at the past")
 	}
@@ -338,6 +346,7 @@ func (rs *runs) runActions() []pane.Action {
 		still = "pause first"
 	}
 	title, off := rs.startTitle()
+	unbindable := cmp.Or(rs.kind().Lacks(live.Bind).String(), rs.jobs.busy())
 	why := ""
 	if rs.current() == nil {
 		why = pane.NothingRuns
@@ -355,7 +364,7 @@ func (rs *runs) runActions() []pane.Action {
 		act("run.slower", "", "Slower", virtual, func() { rs.pace(-1) }),
 		wish("run.broker", "", "Faults of the broker", none, pane.BreakBroker()),
 		wish("run.operation", "", "Ask the manager for any operation", none, rs.askOperation()),
-		act("run.bind", "", "Bind to other applications", rs.unbindable(), rs.bind),
+		act("run.bind", "", "Bind to other applications", unbindable, rs.bind),
 		wish("run.why", "", "Explain its state", why, pane.Explain{Path: rs.sel.Instance}),
 		rs.consoleAction(),
 	}
@@ -363,7 +372,7 @@ func (rs *runs) runActions() []pane.Action {
 
 // simulateOff explains why no simulation can be started; "" if one can.
 func (rs *runs) simulateOff() string {
-	if rs.sim != nil {
+	if rs.kind() == live.Simulation {
 		return "a simulation is already open"
 	}
 	return rs.jobs.busy()
@@ -374,28 +383,18 @@ func (rs *runs) startTitle() (title, off string) {
 	switch {
 	case rs.jobs.job != nil:
 		return "Run the application", rs.jobs.busy()
-	case rs.past.record:
+	case rs.branchesOnStart():
 		return "Go on from this moment", ""
 	case rs.run == nil, rs.attached:
 		return "Run the application", ""
-	case rs.sim != nil && rs.past.view != nil:
-		return "Go on from this moment", ""
-	case rs.lab != nil && !rs.inEnvironment() && len(rs.snap.Dirty) > 0:
+	case rs.inLocalLab() && len(rs.snap.Dirty) > 0:
 		return "Save and apply changes", ""
-	case rs.lab != nil || rs.run.View().Behind:
+	case rs.mayDiffer():
 		return "Apply changes", ""
 	case rs.sim.Paused():
 		return "Go on", ""
 	}
 	return "Apply changes", "everything is up to date"
-}
-
-// unbindable returns why the application cannot be bound to others.
-func (rs *runs) unbindable() string {
-	if rs.lab == nil {
-		return "only a lab has other applications"
-	}
-	return rs.jobs.busy()
 }
 
 // stopAction returns the action that cancels a job or ends the run.
@@ -405,11 +404,11 @@ func (rs *runs) stopAction(none string) pane.Action {
 		return act("run.stop", "shift+f5", "Cancel: "+rs.jobs.job.what, "", rs.stop)
 	case rs.past.record:
 		return act("run.stop", "shift+f5", "Close the trace", "", rs.stop)
-	case len(rs.branches.rest) > 0 && rs.lab == nil:
+	case len(rs.branches.rest) > 0:
 		return act("run.stop", "shift+f5", "End this run, return to the one before", none, rs.stop)
 	case rs.inEnvironment():
 		return act("run.stop", "shift+f5", "Close "+rs.option.where(), "", rs.stop)
-	case rs.lab != nil:
+	case rs.kind() == live.Deployment:
 		return act("run.stop", "shift+f5", "Undeploy "+rs.option.where(), "", rs.stop)
 	}
 	return act("run.stop", "shift+f5", "Stop the simulation", none, rs.stop)

@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/editor"
 )
@@ -32,7 +33,7 @@ func (ss *sessions) sessionState() sessionState {
 	if sizeOf(ss.layout.w, ss.layout.h) == wide {
 		d.Explorer = &ss.layout.explorer
 	}
-	if d.Lens == Promote || ss.runs.lab == nil && d.Lens == Run {
+	if d.Lens == Promote || ss.runs.kind() != live.Deployment && d.Lens == Run {
 		d.Lens, d.Focus = Design, "editor"
 	}
 	return d

@@ -149,10 +149,10 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 	}
 	run := rs.run
 	real := func() {
-		switch {
+		switch off := rs.kind().Lacks(live.ChangePast).String(); {
 		case rs.run != run: // it ended while the user was asked
-		case v.Past != nil && rs.lab != nil:
-			rs.message = pane.Tell{Text: "what is past cannot be changed; Esc returns to the present"}
+		case v.Past != nil && off != "":
+			rs.message = pane.Tell{Text: off}
 		case v.Past != nil:
 			rs.past.view = v
 			rs.goOn(s.steps...)

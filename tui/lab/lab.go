@@ -125,6 +125,12 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 	return r, nil
 }
 
+// Kind returns live.Deployment.
+func (r *Run) Kind() live.Kind { return live.Deployment }
+
+// Busy reports whether an instance is between two states. It belongs to the event loop.
+func (r *Run) Busy() bool { return r.View().Moving() }
+
 // View returns the deployment as it is now.
 func (r *Run) View() *live.View {
 	r.mu.Lock()

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -22,6 +23,10 @@ import (
 // Run is a running application, simulated or real. The event loop of the terminal owns it, so no method blocks: slow
 // work is returned as a function that the terminal calls outside of its loop.
 type Run interface {
+	// Kind returns what kind of run it is, which decides what it can do.
+	Kind() Kind
+	// Busy reports whether instances are about to change without a further request.
+	Busy() bool
 	// View returns the current state: the same value until something changes.
 	View() *View
 	// Compare stores the newest text, so that views can report whether the run is outdated.
@@ -36,6 +41,9 @@ type Run interface {
 	Do(op manager.Op)
 	// Break injects or ends a fault. The effects appear in the trace.
 	Break(f fault.Fault) error
+	// Confirm sets the name of the environment that the user typed for the next calls of Do, Break, Resolve and End;
+	// "" for none.
+	Confirm(typed string)
 	// End undeploys everything.
 	End() Work
 }
@@ -58,9 +66,6 @@ type Lab interface {
 	// Undeploys leaves out these upgrades. Later views mark the instances. It may take long, and so may the Accept of
 	// its plan: both can be called outside of the loop.
 	ProposeReload(ctx context.Context) (Plan, error)
-	// Confirm sets the name of the environment that the user typed for the next calls of Do, Break, Resolve and End;
-	// "" for none.
-	Confirm(typed string)
 	// Leave closes the lab and keeps its machines running. They are found again when the lab is opened the next time.
 	Leave() Work
 }
@@ -235,6 +240,16 @@ func (v *View) InOrderedRollout() bool {
 	}
 	changes := func(s manager.Status) bool { return s.Age != rollout.AnyAge || s.Surge }
 	return v.Rollout.Stage != "" || v.Rollout.NoReturn != "" || slices.ContainsFunc(v.Statuses, changes)
+}
+
+// Moving reports whether an instance is between two states.
+func (v *View) Moving() bool {
+	return slices.ContainsFunc(v.Statuses, func(s manager.Status) bool { return s.State.Transitive() })
+}
+
+// Empty reports whether nothing is deployed.
+func (v *View) Empty() bool {
+	return !slices.ContainsFunc(v.Statuses, func(s manager.Status) bool { return s.State != lifecycle.NotDeployed })
 }
 
 // Simulated reports whether everything is simulated, so that there are no logs and no shells.

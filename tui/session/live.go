@@ -16,6 +16,15 @@ import (
 
 var _ live.Run = (*Session)(nil)
 
+// Kind returns live.Simulation.
+func (s *Session) Kind() live.Kind { return live.Simulation }
+
+// Busy reports whether virtual time advances.
+func (s *Session) Busy() bool { return s.Awake() }
+
+// Confirm does nothing, because a simulation is no environment.
+func (s *Session) Confirm(string) {}
+
 // proposal is a plan and the application that it leads to.
 type proposal struct {
 	want *model.Application

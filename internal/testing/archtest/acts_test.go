@@ -38,6 +38,7 @@ var withoutRoute = map[string]string{
 
 	"agent: __agent": isPart, "broker: __broker": isPart, "manage: __manage": isPart, "manage: __serve": isPart,
 
+	"terminal: Kind": isLocal, "terminal: Busy": isLocal,
 	"terminal: Compare": isLocal, "terminal: News": isLocal, "terminal: View": isLocal,
 	"terminal: Leave":   "(it ends the requests of the terminal)",
 	"terminal: Confirm": "(it keeps the name of the environment for the next requests)",
