@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/simulator"
@@ -42,12 +43,12 @@ func checkQuery(q api.PlanQuery, environment string) error {
 	return nil
 }
 
-func wantedBy(q api.PlanQuery) deployment.Wanted {
-	return deployment.Wanted{Back: q.Back, Release: q.Release, Restart: q.Restart, AtOnce: q.AtOnce, Live: q.Live}
+func wantedBy(q api.PlanQuery) release.Wanted {
+	return release.Wanted{Back: q.Back, Release: q.Release, Restart: q.Restart, AtOnce: q.AtOnce, Live: q.Live}
 }
 
 // wanted is wantedBy for a manager, whose folder of the application may lack what was uploaded.
-func (d managed) wanted(ctx context.Context, q api.PlanQuery) deployment.Wanted {
+func (d managed) wanted(ctx context.Context, q api.PlanQuery) release.Wanted {
 	w := wantedBy(q)
 	_, hasToken := api.GrantOf(ctx)
 	w.Foreign, w.Deployed = q.Files != "" && !d.uploads.copy, q.Files == "" && hasToken
@@ -129,7 +130,7 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 	if !stuck && !errors.Is(failed, api.ErrReplaced) {
 		return failed
 	}
-	way, err := d.WayBack(ctx, release, stuck)
+	way, err := d.Releases().Rollback(ctx, release, stuck)
 	switch {
 	case err != nil:
 		return err
@@ -139,7 +140,7 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 		send(api.ApplyPart{Stuck: true})
 		return nil
 	case !stuck: // the way back was faster than this response
-		send(api.ApplyPart{Text: way.Cause})
+		send(api.ApplyPart{Text: way.Cause.String()})
 	}
 	send(api.ApplyPart{Stuck: true, Status: &way.Stuck})
 	if errors.Is(way.Err, api.ErrNoVersion) {
@@ -158,23 +159,23 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 func (d managed) await(ctx context.Context, release int, started bool, send func(api.ApplyPart)) (err error) {
 	send, stop := d.sendWaiting(ctx, send)
 	defer stop()
-	progress := func(text string) { send(api.ApplyPart{Text: text}) }
+	progress := func(text i18n.Text) { send(api.ApplyPart{Text: text.String()}) }
 	if release != 0 {
-		if err = d.AwaitRelease(ctx, release, progress); errors.Is(err, api.ErrStuck) {
-			progress(err.Error())
+		if err = d.Releases().Await(ctx, release, progress); errors.Is(err, api.ErrStuck) {
+			progress(i18n.Pending(err.Error()))
 		}
 	}
 	if err != nil || !started {
 		return err
 	}
 	if err = d.Started(ctx); err == nil && release != 0 { // it may be the next release that has started
-		err = d.AwaitRelease(ctx, release, func(string) {})
+		err = d.Releases().Await(ctx, release, func(i18n.Text) {})
 	}
 	return err
 }
 
 // followBack reports a way back. It needs no confirmation, because a user has asked for it.
-func (d managed) followBack(ctx context.Context, way *deployment.WayBack, send func(api.ApplyPart)) error {
+func (d managed) followBack(ctx context.Context, way *release.Rollback[deployment.Plan], send func(api.ApplyPart)) error {
 	if c := way.Plan; c != nil {
 		p := c.Summary()
 		send(api.ApplyPart{Back: &p})

@@ -35,7 +35,7 @@ func (d managed) backup(ctx context.Context, _ api.None, send func(api.Bytes) er
 }
 
 // restore makes the deployment of a backup, starts its manager, and waits for the agents.
-func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(string) error) error {
+func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(api.Report) error) error {
 	o := deployment.RestoreOptions{
 		WithoutMachines: q.WithoutMachines,
 		Target: func() (platform.Kind, map[string]string, error) {
@@ -58,28 +58,28 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(s
 	if err != nil {
 		return err
 	}
-	progress := func(text string) { _ = send(text) } // the manager is started also without the client
+	progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) } // the manager is started also without the client
 	for _, note := range notes {
-		progress(note)
+		progress(i18n.Pending(note))
 	}
 	began := time.Now().Truncate(time.Second)
 	if _, err := g.start(context.WithoutCancel(ctx), g.launchFor(f), progress); err != nil {
 		return i18n.Errorf("the backup is restored, but %v: %w", f.NotRunning(), err)
 	}
 	if err := g.applyListen(ctx, f, progress); err != nil {
-		progress(err.Error())
+		progress(i18n.Pending(err.Error()))
 	}
 	return reportTakeover(ctx, f.Manager(), began, progress)
 }
 
 // reportTakeover waits for the agents of a restored manager, and tells what its users have to look at.
-func reportTakeover(ctx context.Context, c *client.Client, began time.Time, progress func(string)) error {
-	if err := c.AwaitAgents(ctx, progress); err != nil {
+func reportTakeover(ctx context.Context, c *client.Client, began time.Time, progress func(i18n.Text)) error {
+	if err := c.AwaitAgents(ctx, func(text string) { progress(i18n.Pending(text)) }); err != nil {
 		return err
 	}
 	tokens, err := client.Get(ctx, c, api.GetTokens, api.None{})
 	if err != nil {
-		progress(err.Error())
+		progress(i18n.FromError(err))
 	}
 	var names []string
 	for _, t := range tokens {
@@ -88,11 +88,11 @@ func reportTakeover(ctx context.Context, c *client.Client, began time.Time, prog
 		}
 	}
 	if names != nil {
-		progress("these tokens work, also if they were removed after the backup: " + strings.Join(names, ", "))
+		progress(i18n.Textf("these tokens work, also if they were removed after the backup: %s", strings.Join(names, ", ")))
 	}
 	return client.Stream(ctx, c, api.GetHistory, api.HistoryQuery{}, func(r api.Record) error {
 		if r.Kind == managerd.TakeoverRecord && !r.At.Before(began) {
-			progress(r.Text)
+			progress(i18n.Pending(r.Text))
 		}
 		return nil
 	})

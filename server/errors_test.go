@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 )
 
 // failure is a request that fails.
@@ -189,7 +189,7 @@ var lateErrors = map[api.Code]error{
 	"stuck":      fmt.Errorf("the way back failed: %w", api.ErrStuck),
 	"replaced":   api.ErrReplaced.Errorf("release 1 was replaced by release 2"),
 	"incomplete": fmt.Errorf("%w: the host one could not be asked", api.ErrIncomplete),
-	"hosts_away": &deployment.HostsAwayError{Hosts: []string{"one"}},
+	"hosts_away": &removal.HostsAwayError{Hosts: []string{"one"}},
 }
 
 func TestEveryCodeIsTested(t *testing.T) {

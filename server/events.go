@@ -105,7 +105,7 @@ func (d managed) views(ctx context.Context, take func(api.View) error) error {
 		}
 		select {
 		case <-time.After(mergeInterval):
-		case <-d.Removed():
+		case <-d.Removal().Finished():
 			return nil
 		case <-ctx.Done():
 			return nil

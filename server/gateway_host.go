@@ -129,7 +129,7 @@ func (g *Gateway) generated(ctx context.Context, _ api.None) ([]api.GeneratedSec
 	if err != nil {
 		return nil, err
 	}
-	return f.Generated()
+	return f.Generated().List(f.Name)
 }
 
 // orphans finds the orphans of the deployment. Without one, it is known by the environment of the files.

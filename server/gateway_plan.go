@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 )
 
 // launchOf describes the manager of a request. That of an environment gets the targets of the files, unless it is known.
@@ -114,7 +115,7 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	if !l.Back {
 		_, o.Draft = g.uploaded()
 	}
-	w := deployment.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce}
+	w := release.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce}
 	c, err := deployment.Preview(ctx, o, w)
 	if err == nil {
 		err = checkApproval(ctx, checked(c), l.Approval)
@@ -134,7 +135,7 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 	if err != nil {
 		return err
 	}
-	progress := func(text string) { _ = send(api.ManagerPart{Text: text}) }
+	progress := func(text i18n.Text) { _ = send(api.ManagerPart{Text: text.String()}) }
 	started, err := g.start(ctx, l, progress)
 	if f, absent := g.find(); err == nil && absent == nil && !q.Keep {
 		err = f.KeepProtection() // also if the plan is empty
@@ -150,7 +151,7 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 
 // start makes sure that a process manages the deployment: one that does already, this one, or a new one in the
 // background. It reports whether it started one.
-func (g *Gateway) start(ctx context.Context, l launch, progress func(string)) (started bool, err error) {
+func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text)) (started bool, err error) {
 	host, o := g.Options.Host(), l.options(g.Program, progress)
 	f, st, err := host.FindManager(ctx, l.Domain, l.reference())
 	if errors.Is(err, api.ErrUnresponsive) {
@@ -193,7 +194,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(string)) (s
 }
 
 // stop prepares a deployment for a manager of this program, with the targets of a launch.
-func (g *Gateway) stop(ctx context.Context, l launch, f deployment.Record, managed bool, progress func(string)) error {
+func (g *Gateway) stop(ctx context.Context, l launch, f deployment.Record, managed bool, progress func(i18n.Text)) error {
 	if l.Environment != "" && (!l.Known || l.Back) {
 		if err := g.approveRestart(ctx, l); err != nil {
 			return err
@@ -216,7 +217,7 @@ func (g *Gateway) stop(ctx context.Context, l launch, f deployment.Record, manag
 }
 
 // join adds the application of a launch to a deployment whose manager runs, and switches to its broker.
-func join(ctx context.Context, l launch, f deployment.Record, progress func(string)) error {
+func join(ctx context.Context, l launch, f deployment.Record, progress func(i18n.Text)) error {
 	if err := f.CheckOptions(l.Machines, l.Recipes); err != nil {
 		return err
 	}
@@ -232,10 +233,10 @@ func join(ctx context.Context, l launch, f deployment.Record, progress func(stri
 		return err
 	}
 	q := api.BrokerRequest{Broker: string(choice)}
-	return client.Stream(ctx, f.Manager(), api.PostBroker, q, func(text string) error { progress(text); return nil })
+	return client.Stream(ctx, f.Manager(), api.PostBroker, q, func(r api.Report) error { progress(r.Text); return nil })
 }
 
-func (g *Gateway) spawn(ctx context.Context, l launch, progress func(string)) (err error) {
+func (g *Gateway) spawn(ctx context.Context, l launch, progress func(i18n.Text)) (err error) {
 	g.mu.Lock()
 	p := g.Waiting
 	g.Waiting = nil

@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 )
 
 // mostRestarts is how many managers may die during one removal.
@@ -17,47 +18,47 @@ const mostRestarts = 3
 
 // remove removes the application, by its manager if one runs or is needed.
 func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(api.RemovalPart) error) error {
-	var removal api.Removal
-	progress := removalProgress(&removal, send)
+	var result api.Removal
+	progress := removalProgress(&result, send)
 	host, silent := g.Options.Host(), slog.New(slog.DiscardHandler)
 	if f, err := host.Identify(g.Reference); err == nil {
 		if err := checkRemoval(ctx, f, q.Volumes); err != nil {
 			return err
 		}
 		if len(q.Lost) == 0 {
-			g.manageForRecipes(ctx, f, progress)
+			g.manageForRecipes(ctx, f, progress.Say)
 		}
 	}
 	f, err := host.Down(ctx, g.Reference, silent, progress, q.Lost...)
 	for left := mostRestarts; errors.Is(err, api.ErrManagerEnded) && left > 0; left-- {
-		progress("the manager ended unexpectedly")
+		progress.Say("the manager ended unexpectedly")
 		if len(q.Lost) == 0 {
-			g.manageForRecipes(ctx, f, progress)
+			g.manageForRecipes(ctx, f, progress.Say)
 		}
 		f, err = host.Down(ctx, g.Reference, silent, progress, q.Lost...)
 	}
 	if errors.Is(err, deployment.ErrShared) {
 		l := g.launchFor(f)
 		l.Attached = true
-		if _, err = g.start(ctx, l, progress); err == nil {
+		if _, err = g.start(ctx, l, progress.Say); err == nil {
 			f, err = host.Down(ctx, f.Reference(), silent, progress)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	removal.Application, removal.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
-	removal.KeptVolumes, err = f.LeaveVolumes(ctx, q.Volumes)
-	return cmp.Or(send(api.RemovalPart{Removed: &removal}), err)
+	result.Application, result.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
+	result.KeptVolumes, err = f.Volumes().Leave(ctx, q.Volumes)
+	return cmp.Or(send(api.RemovalPart{Removed: &result}), err)
 }
 
 // removalProgress returns a function that sends the progress of a removal, and notes the recipes that failed.
-func removalProgress(removal *api.Removal, send func(api.RemovalPart) error) func(string) {
-	return func(text string) {
-		if line, is := strings.CutPrefix(text, deployment.Unclean); is { // managers send texts only
-			removal.Unclean = append(removal.Unclean, line)
+func removalProgress(result *api.Removal, send func(api.RemovalPart) error) removal.Progress {
+	return func(r api.Report) {
+		if r.Unclean != "" {
+			result.Unclean = append(result.Unclean, r.Unclean.String())
 		}
-		_ = send(api.RemovalPart{Text: text}) // a client that has ended cancels the context
+		_ = send(api.RemovalPart{Text: r.Text.String()}) // a client that has ended cancels the context
 	}
 }
 
@@ -69,7 +70,7 @@ func (g *Gateway) launchFor(f deployment.Record) launch {
 
 // manageForRecipes starts the manager of an environment that needs one. If that fails, deployment.Host.Down says that
 // recipes are skipped.
-func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, progress func(string)) {
+func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, progress func(i18n.Text)) {
 	if !f.NeedsManagerToEnd(time.Now()) {
 		return
 	}
@@ -79,9 +80,9 @@ func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, pro
 	progress("starting its manager, so that the stop and undeploy recipes run")
 	_, err := g.start(ctx, g.launchFor(f), progress)
 	if err == nil {
-		err = f.Manager().AwaitAgents(ctx, progress)
+		err = f.Manager().AwaitAgents(ctx, func(text string) { progress(i18n.Pending(text)) })
 	}
 	if err != nil {
-		progress(err.Error())
+		progress(i18n.FromError(err))
 	}
 }

@@ -24,7 +24,7 @@ func (g *Gateway) siteRoutes(r router) {
 
 // applyListen makes the manager listen as the environment of its first application says. Only a gateway does that, so
 // files that come with a token open no port.
-func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress func(string)) error {
+func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress func(i18n.Text)) error {
 	if f.Environment == "" || f.Name != f.Stored.Name {
 		return nil
 	}
@@ -43,9 +43,9 @@ func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress
 	if err != nil {
 		return i18n.Errorf("use manager.listen of %s: %w", f.Environment, err)
 	}
-	progress("the manager listens on " + cmp.Or(l.Address, "no port any more"))
+	progress(i18n.Textf("the manager listens on %s", cmp.Or(l.Address, "no port any more")))
 	if l.Fingerprint != "" {
-		progress("its certificate has the fingerprint " + l.Fingerprint)
+		progress(i18n.Textf("its certificate has the fingerprint %s", l.Fingerprint))
 	}
 	return nil
 }

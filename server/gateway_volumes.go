@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform"
 )
@@ -16,7 +17,7 @@ import (
 // volumes are those of an environment, or of this host.
 type volumes struct {
 	engine  platform.VolumeStore // nil if there are no containers
-	clouds  []deployment.CloudVolume
+	clouds  []removal.CloudVolume
 	release func()
 }
 
@@ -97,7 +98,7 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.NamesRequest, send fu
 var errNoFreeVolume = i18n.Errorf("the application has no such volume in this environment, or a machine uses it")
 
 func (v volumes) remove(ctx context.Context, name string) error {
-	switch i := slices.IndexFunc(v.clouds, func(one deployment.CloudVolume) bool { return one.Name == name }); {
+	switch i := slices.IndexFunc(v.clouds, func(one removal.CloudVolume) bool { return one.Name == name }); {
 	case i >= 0:
 		return v.clouds[i].Remove(ctx)
 	case v.engine != nil:

@@ -184,7 +184,11 @@ func recordRoutes(r router, find func() (deployment.Record, error)) {
 	reply(r, api.GetReleases, with(find, func(ctx context.Context, f deployment.Record, _ api.None) (
 		[]api.Release, error,
 	) {
-		return f.Releases(ctx)
+		app, err := f.App(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return f.Releases().Describe(app)
 	}))
 	reply(r, api.GetDrifts, with(find, func(ctx context.Context, f deployment.Record, _ api.None) ([]api.Drift, error) {
 		list, err := deployment.Drifts(ctx, f)
@@ -261,7 +265,7 @@ func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) 
 		return err
 	}
 	select {
-	case <-d.Removed():
+	case <-d.Removal().Finished():
 	case <-ctx.Done():
 	}
 	return nil
@@ -303,16 +307,17 @@ func (d managed) join(ctx context.Context, q api.JoinRequest) error {
 	return d.Join(q.Source)
 }
 
-func (d managed) switchBroker(ctx context.Context, q api.BrokerRequest, send func(string) error) error {
+func (d managed) switchBroker(ctx context.Context, q api.BrokerRequest, send func(api.Report) error) error {
 	choice := brokers.Choice(q.Broker)
 	return d.Audit(ctx, "use the broker "+string(choice.Redacted()), func() error {
-		return d.Brokers().Switch(ctx, choice, func(text string) { _ = send(text) }) // it continues without the client
+		progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) } // it continues without the client
+		return d.Brokers().Switch(ctx, choice, progress)
 	})
 }
 
-func (d managed) down(ctx context.Context, _ api.None, send func(string) error) error {
+func (d managed) down(ctx context.Context, _ api.None, send func(api.Report) error) error {
 	if err := checkRemoval(ctx, d.Current(), false); err != nil {
 		return err
 	}
-	return d.RequestDown(ctx, func(text string) { _ = send(text) }) // it continues without the client
+	return d.RequestDown(ctx, func(r api.Report) { _ = send(r) }) // it continues without the client
 }

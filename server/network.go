@@ -39,7 +39,7 @@ func (m managerServer) networkRoutes(r router, d managed) {
 	accept(r, api.PostSecret, setSecret)
 	accept(r, api.PostSecretRemoval, removeSecrets)
 	reply(r, api.GetGenerated, func(context.Context, api.None) ([]api.GeneratedSecret, error) {
-		return d.Current().Generated()
+		return d.Current().Generated().List(d.Name)
 	})
 }
 
@@ -65,7 +65,7 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 	case err != nil:
 		return err
 	case !last:
-		removal.KeptVolumes, err = f.LeaveVolumes(ctx, q.Volumes)
+		removal.KeptVolumes, err = f.Volumes().Leave(ctx, q.Volumes)
 	case there:
 		return i18n.Errorf("machines may be left: ask an administrator to finish the removal on the host of the manager")
 	case f.Platform().Regional:

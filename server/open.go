@@ -8,13 +8,14 @@ import (
 	"os"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/daemon"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // Open starts the broker and the manager of the application in this process, for a caller that drives them itself.
-func (g *Gateway) Open(ctx context.Context, q api.ManagerRequest, progress func(string)) (*deployment.Running, error) {
+func (g *Gateway) Open(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (*deployment.Running, error) {
 	l, err := g.launchOf(q)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
@@ -149,7 +150,7 @@ func TestPlanOfADraft(t *testing.T) {
 	d.Options.Draft = filepath.Join(t.TempDir(), "draft")
 	d.Must(os.CopyFS(d.Options.Draft, os.DirFS(d.Source)))
 	preview := func() api.Plan {
-		c, err := deployment.Preview(soon(t), d.Options, deployment.Wanted{})
+		c, err := deployment.Preview(soon(t), d.Options, release.Wanted{})
 		d.Must(err)
 		return c.Summary()
 	}

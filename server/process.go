@@ -37,7 +37,7 @@ type launch struct {
 func (l launch) reference() string { return deployment.In(l.Source, l.Environment) }
 
 // options returns those of a program, with the deployment.
-func (l launch) options(p Program, progress func(string)) deployment.Options {
+func (l launch) options(p Program, progress func(i18n.Text)) deployment.Options {
 	o := p.Options
 	o.Root, o.Source, o.Environment, o.Target, o.Known = l.Root, l.Source, l.Environment, l.Target, l.Known
 	o.Domain, o.Machines, o.Recipes, o.Broker = l.Domain, l.Machines, l.Recipes, brokers.Choice(l.Broker)
@@ -52,9 +52,18 @@ func (l launch) options(p Program, progress func(string)) deployment.Options {
 
 // opening is a line of a process in the background, until it manages the deployment.
 type opening struct {
-	Text  string     `json:"text,omitempty"` // progress
+	Text  i18n.Text  `json:"text,omitempty"` // progress
 	Ready bool       `json:"ready,omitempty"`
 	Error *api.Error `json:"error,omitempty"`
+}
+
+func writeOpening(w io.Writer, line opening) error {
+	text, err := i18n.Marshal(line)
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(append(text, '\n'))
+	return err
 }
 
 // RunManager is the main function of a manager in the background. It reads from a gateway which deployment it manages,
@@ -66,23 +75,22 @@ func (p Program) RunManager(ctx context.Context, in io.Reader, w io.Writer) erro
 	} else if err != nil {
 		return i18n.Errorf("read what to manage: %w", err)
 	}
-	out := json.NewEncoder(w)
 	if err := l.leaveWorkingDir(); err != nil {
-		return out.Encode(opening{Error: errorOf(err)})
+		return writeOpening(w, opening{Error: errorOf(err)})
 	}
 	log, err := deployment.ManagerLog(l.Root, l.Domain, l.reference())
 	if err != nil {
-		return out.Encode(opening{Error: errorOf(err)})
+		return writeOpening(w, opening{Error: errorOf(err)})
 	}
 	defer log.Close()
 	_ = debug.SetCrashOutput(log, debug.CrashOptions{}) // it only fails for a file that is closed
-	o := l.options(p, func(text string) { _ = out.Encode(opening{Text: text}) })
+	o := l.options(p, func(text i18n.Text) { _ = writeOpening(w, opening{Text: text}) })
 	o.Log = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	d, err := p.open(ctx, o, true)
 	if err != nil {
-		return out.Encode(opening{Error: errorOf(err)})
+		return writeOpening(w, opening{Error: errorOf(err)})
 	}
-	if err := out.Encode(opening{Ready: true}); err != nil { // nothing is written after that: the other end closes
+	if err := writeOpening(w, opening{Ready: true}); err != nil { // nothing is written after that: the other end closes
 		o.Log.Warn("the command that started this manager has ended", "error", err)
 	}
 	return d.Manage(ctx)
@@ -132,15 +140,17 @@ func (p *Process) Release() {
 }
 
 // manage lets the process manage a deployment. It returns when that does.
-func (p *Process) manage(ctx context.Context, l launch, progress func(string)) error {
+func (p *Process) manage(ctx context.Context, l launch, progress func(i18n.Text)) error {
 	defer p.Release()
 	if err := json.NewEncoder(p.in).Encode(l); err != nil {
 		return i18n.Errorf("start the manager: %w", err)
 	}
 	defer context.AfterFunc(ctx, func() { _ = p.cmd.Process.Signal(os.Interrupt) })()
-	for lines := bufio.NewScanner(p.out); lines.Scan(); {
+	lines := bufio.NewScanner(p.out)
+	lines.Buffer(nil, 1<<20) // an error may list many findings, each also as a value
+	for lines.Scan() {
 		var line opening
-		switch err := json.Unmarshal(lines.Bytes(), &line); {
+		switch err := i18n.Unmarshal(lines.Bytes(), &line); {
 		case err != nil:
 			return i18n.Errorf("start the manager: it says %q", lines.Text())
 		case line.Ready:

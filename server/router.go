@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -101,7 +101,7 @@ func errorOf(err error) *api.Error {
 	kind, coded := errors.AsType[*api.Error](err)
 	needed, untrusted := errors.AsType[*trust.Needed](err)
 	missing, noInstance := errors.AsType[*manager.NoInstanceError](err)
-	away, hostsAway := errors.AsType[*deployment.HostsAwayError](err)
+	away, hostsAway := errors.AsType[*removal.HostsAwayError](err)
 	switch {
 	case hostsAway:
 		kind = api.ErrHostsAway.With("hosts", strings.Join(away.Hosts, ","))
@@ -149,6 +149,8 @@ func (s *response) write(status int, value any) error {
 	marshal := json.Marshal
 	if api.ReadCaller(s.req.Header).Texts {
 		marshal = i18n.Marshal
+	} else if report, is := value.(api.Report); is {
+		value = report.Text
 	}
 	text, err := marshal(value)
 	if err != nil {

@@ -65,7 +65,7 @@ func TestStateFoldersAreApart(t *testing.T) { // one application, two users or X
 		if _, there := os.Stat(at); err != nil || there != nil {
 			t.Error(err, there)
 		}
-		_, err = d.Host().Down(soon(t), d.Source, slog.New(slog.DiscardHandler), func(string) {})
+		_, err = d.Host().Down(soon(t), d.Source, slog.New(slog.DiscardHandler), func(api.Report) {})
 		d.Must(err)
 		ended()
 		if _, err := os.Stat(filepath.Dir(at)); !errors.Is(err, os.ErrNotExist) {
@@ -146,10 +146,10 @@ func TestDownAsksTheManager(t *testing.T) { // by the name of the application, t
 	t.Parallel()
 	d := running(t)
 	ended := d.manage()
-	_, err := d.Host().Down(soon(t), "shop", d.Options.Log, func(text string) { t.Log(text) })
+	_, err := d.Host().Down(soon(t), "shop", d.Options.Log, func(r api.Report) { t.Log(r.Text) })
 	d.Must(err)
 	ended()
-	_, err = d.Host().Down(soon(t), d.Source, d.Options.Log, func(string) {})
+	_, err = d.Host().Down(soon(t), d.Source, d.Options.Log, func(api.Report) {})
 	if left := d.Infra.Left(); !errors.Is(err, api.ErrNoDeployment) || len(left) > 0 {
 		t.Errorf("a second time: %v; %q are left", err, left)
 	}

@@ -217,7 +217,7 @@ func TestLeftAndTakenDownFromElsewhere(t *testing.T) {
 	p.Miss("There are no events yet")
 	ctx, done := clitest.Context(t), make(chan error, 1)
 	go func() {
-		_, err := clitest.Host(p.root).Down(ctx, "Lamp", slog.New(slog.DiscardHandler), func(string) {})
+		_, err := clitest.Host(p.root).Down(ctx, "Lamp", slog.New(slog.DiscardHandler), func(api.Report) {})
 		done <- err
 	}()
 	// The events of the manager end before the screen changes.

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
@@ -87,7 +88,7 @@ func (s *story) remove(t testing.TB) {
 		_ = s.Leave(ctx) // its context has ended
 	}
 	for _, f := range left {
-		if _, err := hostAt(s.options.Root).Down(ctx, f.Reference(), s.options.Log, func(string) {}); err != nil {
+		if _, err := hostAt(s.options.Root).Down(ctx, f.Reference(), s.options.Log, func(api.Report) {}); err != nil {
 			t.Errorf("remove the deployment: %v", err)
 		}
 	}
@@ -165,7 +166,7 @@ func (s *story) down(t testing.TB) {
 	t.Helper()
 	s.keepLogs(t)
 	s.isOpen = false
-	if err := s.Down(testCtx(t), time.Minute, func(text string) { s.options.Log.Info(text) }); err != nil {
+	if err := s.Down(testCtx(t), time.Minute, func(r api.Report) { s.options.Log.Info(r.Text.String()) }); err != nil {
 		t.Error(err)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -46,7 +47,7 @@ func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *sto
 		edit(t, files[0], "name: vm;", "name: vm;\n\tdata.docker.ports: 0:8000;")
 	}
 	o.Machines = container.Kind
-	o.Progress = func(text string) { o.Log.Info(text) }
+	o.Progress = func(text i18n.Text) { o.Log.Info(text.String()) }
 	for _, change := range more {
 		change(o)
 	}

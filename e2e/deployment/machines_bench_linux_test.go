@@ -18,6 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	containers "github.com/roboconf/workbench/runtime/platform/container"
@@ -85,7 +86,7 @@ func ourMachines(b *testing.B, agent string, n int) (up time.Duration, mib int, 
 	}
 	mib = resident(b, agent)
 	began = time.Now()
-	if err := s.Down(context.WithoutCancel(ctx), time.Minute, func(string) {}); err != nil {
+	if err := s.Down(context.WithoutCancel(ctx), time.Minute, func(api.Report) {}); err != nil {
 		b.Error(err)
 	}
 	return up, mib, time.Since(began)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -63,7 +64,7 @@ func runSwitcher(settings []byte) error {
 		return err
 	}
 	o.Brokers = drivers.All()
-	o.Progress = func(text string) { fmt.Println(text) }
+	o.Progress = func(text i18n.Text) { fmt.Println(text.String()) }
 	if _, err := (server.Program{Version: "test"}).Open(context.Background(), o); err != nil {
 		return err
 	}

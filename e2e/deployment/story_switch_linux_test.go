@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -172,7 +173,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	s.works(t)
 
 	ran = len(s.recipes.Runs())
-	if err := s.Brokers().Switch(testCtx(t), brokers.Embedded, func(string) {}); err != nil {
+	if err := s.Brokers().Switch(testCtx(t), brokers.Embedded, func(i18n.Text) {}); err != nil {
 		t.Fatal(err)
 	}
 	s.switched(t)

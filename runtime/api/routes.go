@@ -125,9 +125,9 @@ var (
 
 	PostApplication = route[JoinRequest, None]("POST /v1/applications", Author, ManagerOnly,
 		"Adds an application to the deployment")
-	PostBroker = route[BrokerRequest, string]("POST /v1/broker", Admin, ManagerOnly|Stream,
+	PostBroker = route[BrokerRequest, Report]("POST /v1/broker", Admin, ManagerOnly|Stream,
 		"Switches to another broker, with texts about the progress")
-	PostDown = route[None, string]("POST /v1/down", Admin, ManagerOnly|Stream,
+	PostDown = route[None, Report]("POST /v1/down", Admin, ManagerOnly|Stream,
 		"Removes the application, with the last one the deployment; it continues when its client ends")
 	PostLeave = route[None, None]("POST /v1/leave", Admin, ManagerOnly,
 		"Ends the manager; machines keep running")
@@ -161,7 +161,7 @@ var (
 		ManagerOnly, "Metrics of the manager and its applications, for Prometheus"))
 	GetBackup = withMedia("application/gzip", route[None, Bytes]("GET /v1/backup", Admin, 0,
 		"A backup of the manager with its credentials, not encrypted"))
-	PostRestore = route[RestoreRequest, string]("POST /v1/restore", Admin, GatewayOnly|Stream,
+	PostRestore = route[RestoreRequest, Report]("POST /v1/restore", Admin, GatewayOnly|Stream,
 		"Starts a manager from the backup in the body, with texts about what it finds")
 
 	PostManager = route[ManagerRequest, ManagerPart]("POST /v1/manager", Admin, GatewayOnly|Stream,
@@ -208,6 +208,9 @@ func Routes() []Endpoint { return slices.Clone(table) }
 func route[Q, V any](request string, role Role, traits Traits, summary string) Route[Q, V] {
 	method, path, _ := strings.Cut(request, " ")
 	e := Endpoint{method, path, role, traits, summary, reflect.TypeFor[Q](), reflect.TypeFor[V](), ""}
+	if e.Response == reflect.TypeFor[Report]() {
+		e.Response = reflect.TypeFor[string]() // as scripts get it
+	}
 	table = append(table, e)
 	return Route[Q, V]{e}
 }

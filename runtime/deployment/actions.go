@@ -22,13 +22,15 @@ func (s *Running) Audit(ctx context.Context, what string, do func() error) error
 
 // recordAt is Audit for an action that began at a given time.
 func (s *Running) recordAt(ctx context.Context, began time.Time, what string, do func() error) error {
-	add := func(at time.Time, stream, text string) {
-		s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: at, Op: api.CallerOf(ctx).Name, Stream: stream, Text: text}})
-	}
-	add(began, "out", what)
+	user := api.CallerOf(ctx).Name
+	s.logAction(began, user, "out", what)
 	err := do()
 	if err != nil {
-		add(time.Now(), "err", fmt.Sprintf("%s: %v", what, err))
+		s.logAction(time.Now(), user, "err", fmt.Sprintf("%s: %v", what, err))
 	}
 	return err
+}
+
+func (s *Running) logAction(at time.Time, user, stream, text string) {
+	s.actions.Add(outputlog.Piece{LogLine: api.LogLine{Time: at, Op: user, Stream: stream, Text: text}})
 }

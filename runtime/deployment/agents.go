@@ -213,7 +213,7 @@ func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 	if err != nil {
 		return err
 	}
-	s.announce("upgrading the agent of " + path)
+	s.announce(i18n.Textf("upgrading the agent of %s", path))
 	spec := target.Spec{Key: s.ForPlatform().Key(s.Name, st), ID: st.MachineID, Properties: properties}
 	if err := upgrader.UpgradeAgent(ctx, spec); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -29,7 +30,7 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	if runtime.GOARCH == c.processor {
 		c.processor = "amd64"
 	}
-	changes, err := Preview(soon(t), o, Wanted{})
+	changes, err := Preview(soon(t), o, release.Wanted{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +45,7 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	if err := os.WriteFile(file, []byte("other"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if changes, err = Preview(soon(t), o, Wanted{}); err != nil || changes.refuse() != nil {
+	if changes, err = Preview(soon(t), o, release.Wanted{}); err != nil || changes.refuse() != nil {
 		t.Errorf("with the agent: %v, %v", err, changes.refuse())
 	}
 }

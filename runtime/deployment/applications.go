@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -16,6 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -58,16 +59,10 @@ type perApp struct {
 	output    *outputlog.Log
 	actions   *outputlog.Log // what users asked for
 	proposed  atomic.Pointer[proposal]
-	releases  releaseStore
+	releases  *release.Tracker[Plan]
+	removal   *removal.State
 	bill      atomic.Pointer[datedBill]
-	wayBack   atomic.Pointer[WayBack] // the last one that this process began, or could not begin
-	updating  chan struct{}           // has a value while files are compared and a rollout is begun, see lockUpdates
-	watched   sync.Once               // starts watchReleases
-	requests  []string                // ids of requested operations; guarded by shared.mu
-	attending atomic.Int32            // clients, see Attach
-	downs     chan struct{}           // closed when its end is requested
-	ending    sync.Once               // closes downs
-	removed   chan struct{}           // closed when it is removed while others stay
+	attending atomic.Int32 // clients, see Attach
 }
 
 // Applications returns all applications of the deployment, the oldest first.
@@ -87,7 +82,8 @@ func (f Record) with(name, source string) (Record, error) {
 			f.Stored.Application, f.More, f.Application = all[0], all[1:], all[i]
 			return f, nil
 		case a.Name == name && !f.hasInstantiated(source):
-			return f, i18n.Errorf("up %s: the deployment %s has another application %s already, of %s; change the name in one of their descriptors",
+			return f, i18n.Errorf("up %s: the deployment %s has another application %s already, of %s; "+
+				"change the name in one of their descriptors",
 				source, f.Domain, name, a.Source)
 		}
 	}
@@ -151,10 +147,8 @@ func (s *Running) choose(a Application) (*Running, error) {
 			output.Close()
 			return nil, err
 		}
-		r = &perApp{
-			output: output, actions: actions,
-			updating: make(chan struct{}, 1), downs: make(chan struct{}), removed: make(chan struct{}),
-		}
+		r = &perApp{output: output, actions: actions, removal: removal.NewState()}
+		r.releases = (&Running{Application: a, perApp: r, shared: s.shared}).newTracker()
 		s.apps[a.Number] = r
 	}
 	return &Running{Application: a, perApp: r, shared: s.shared}, nil
@@ -211,19 +205,20 @@ func (s *Running) keepMembers(f Record) error {
 }
 
 // remove undeploys one of several applications and removes its machines. Options.Grace limits how long recipes may take without progress.
-func (s *Running) remove(ctx context.Context, progress func(string)) error {
-	s.updating <- struct{}{} // an update ended when the end was requested
-	defer s.unlockUpdates()
+func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
+	if err := s.releases.Lock(ctx); err != nil { // an update ended when the end was requested
+		return err
+	}
+	defer s.releases.Unlock()
 	defer s.forget()
 	app, there := s.manager.App(s.Name)
 	if there {
-		s.warnImporters(progress)
-		if err := s.undeployAll(ctx, shortAbsence, progress); err != nil {
-			progress("not everything could be undone: " + err.Error() + "; it is ended by force")
-			if err := removeMachines(ctx, s.Current(), s.Name, progress); err != nil {
+		s.warnImporters(progress.Say)
+		if u := s.undeployment(shortAbsence, progress); !u.Run(ctx) {
+			if err := s.Current().remains().EndMachines(ctx, s.Name, progress.Say); err != nil {
 				return err
 			}
-			if err := s.endMachines(ctx, progress); err != nil {
+			if err := u.EndMachines(ctx); err != nil {
 				return err
 			}
 		}
@@ -234,7 +229,7 @@ func (s *Running) remove(ctx context.Context, progress func(string)) error {
 			s.log.Debug("delete the template", "error", err)
 		}
 	}
-	if err := os.RemoveAll(s.releasesDir()); err != nil {
+	if err := s.releases.Remove(); err != nil {
 		s.log.Warn("remove the kept files", "error", err)
 	}
 	if err := s.keepMembers(s.Current().without()); err != nil || !s.Current().Uploaded() {
@@ -249,7 +244,7 @@ func (s *Running) forget() {
 	s.opening.Lock()
 	delete(s.apps, s.Number)
 	s.opening.Unlock()
-	close(s.removed)
+	s.removal.Finish()
 	s.output.Close()
 	s.actions.Close()
 }
@@ -320,11 +315,11 @@ func (s *Running) adviseBindings(g *model.Graph, list []api.Instance) {
 }
 
 // warnImporters names the applications that are bound to this one, before it is removed.
-func (s *Running) warnImporters(progress func(string)) {
+func (s *Running) warnImporters(progress func(i18n.Text)) {
 	for _, other := range s.each() {
 		for _, e := range other.Externals() {
 			if other.Name != s.Name && slices.Contains(e.Bound, s.Name) {
-				progress(fmt.Sprintf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
+				progress(i18n.Textf("%s uses %s and loses its variables %s; when %[2]s runs again, bind it with %[4]s",
 					other.Name, s.Name, e.Prefix, bindCommand(other.Name, e.Prefix)))
 			}
 		}
@@ -347,8 +342,8 @@ func ExternalPrefixes(g *model.Graph, components ...*model.Component) []string {
 
 // RequestDown removes the application. With the last one, Manage removes everything; then it returns when ctx ends,
 // which the server causes when recipes and machines are gone. The rest takes a moment.
-func (s *Running) RequestDown(ctx context.Context, progress func(string)) error {
-	s.ending.Do(func() { close(s.downs) })
+func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) error {
+	s.removal.Request()
 	s.members.Lock()
 	switch f := s.Current(); {
 	case !f.has(s.Source): // another request removed it meanwhile; what is left belongs to others
@@ -363,7 +358,7 @@ func (s *Running) RequestDown(ctx context.Context, progress func(string)) error 
 	s.closing.Do(func() { close(s.ends) })
 	err := sub.Follow(ctx, func(e feed.Event) error {
 		if e.What == feed.Progress {
-			progress(e.Text)
+			progress(api.Report{Text: i18n.Pending(e.Text), Unclean: e.Unclean})
 		}
 		return nil
 	})
@@ -372,9 +367,6 @@ func (s *Running) RequestDown(ctx context.Context, progress func(string)) error 
 	}
 	return err
 }
-
-// Removed is closed when the application is removed while others stay.
-func (s *Running) Removed() <-chan struct{} { return s.removed }
 
 // Attach counts a client until detach is called. first reports that there is no other one.
 func (s *Running) Attach() (first bool, detach func()) {

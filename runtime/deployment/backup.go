@@ -14,9 +14,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/deployment/backup"
+	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -62,10 +63,10 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 	defer s.members.Unlock()
 	apps := s.each()
 	for _, of := range apps {
-		if err := of.lockUpdates(ctx); err != nil {
+		if err := of.releases.Lock(ctx); err != nil {
 			return m, err
 		}
-		defer of.unlockUpdates()
+		defer of.releases.Unlock()
 		of.output.Sync()
 		of.actions.Sync()
 	}
@@ -84,7 +85,7 @@ func (s *Running) snapshot(ctx context.Context, dir string) (m backup.Manifest, 
 	return m, err
 }
 
-// linkState is linkAll for the folder of a deployment, whose files are replaced, appended to or removed meanwhile.
+// linkState is release.LinkAll for the folder of a deployment, whose files are replaced, appended to or removed meanwhile.
 func linkState(from, to string) error {
 	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
 		switch skipped := slices.Contains(notInBackups, name) || strings.HasPrefix(name, "manager/state.db."); {
@@ -94,7 +95,7 @@ func linkState(from, to string) error {
 		case d.IsDir():
 			err = os.MkdirAll(filepath.Join(to, name), 0o700)
 		case d.Type().IsRegular() && !skipped:
-			err = linkAll(filepath.Join(from, name), filepath.Join(to, name))
+			err = release.LinkAll(filepath.Join(from, name), filepath.Join(to, name))
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
@@ -107,7 +108,7 @@ func linkState(from, to string) error {
 // settings come from that folder, unless it is gone.
 func (s *Running) copySource(ctx context.Context, to string) error {
 	app, _ := s.manager.App(s.Name)
-	list, err := s.keptReleases(app)
+	list, err := s.releases.List(app)
 	if err != nil {
 		return err
 	}
@@ -123,8 +124,8 @@ func (s *Running) copySource(ctx context.Context, to string) error {
 		}
 		return nil
 	}
-	released := s.releasesDir(list.current().Folder)
-	if list.current().Folder == "" || isMissing(released) {
+	released := s.releases.Dir(list.Current())
+	if released == "" || isMissing(released) {
 		return copyModel(s.Source, to)
 	}
 	if err := copyModel(released, to); err != nil || isMissing(s.Source) {
@@ -141,7 +142,7 @@ func (s *Running) copySource(ctx context.Context, to string) error {
 // addCredentials adds the secrets and the permissions of the application to a manifest.
 func (s *Running) addCredentials(m *backup.Manifest) error {
 	var a backup.Application
-	generated, err := s.Current().Generated()
+	generated, err := s.generated.List(s.Name)
 	for _, g := range generated {
 		a.Generated = append(a.Generated, backup.Secret(g))
 	}
@@ -151,37 +152,19 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 	if err == nil && s.Environment != "" {
 		a.TargetTrust, err = s.opt.Trust.Lines(In(s.Source, s.Environment))
 	}
-	if m.Applications[s.Name] = a; err != nil || s.opt.Secret == nil {
+	if err != nil {
 		return err
 	}
-	for _, name := range s.secretNames() {
-		if value, err := s.opt.Secret(name); err == nil {
-			m.Secrets[name] = []byte(value)
-		} else if !errors.Is(err, secret.ErrNone) {
-			return err
-		}
-	}
-	return nil
-}
-
-// secretNames returns the secrets of the user that the application may use.
-func (s *Running) secretNames() (names []string) {
-	texts := slices.Collect(maps.Values(s.Target))
+	m.Applications[s.Name] = a
+	settings := slices.Collect(maps.Values(s.Target))
 	if p, err := s.trustedPreferences(); err == nil {
-		texts = slices.AppendSeq(texts, maps.Values(p.All()))
+		settings = slices.AppendSeq(settings, maps.Values(p.All()))
 	}
+	var places []model.SecretUse
 	if app, _ := s.manager.App(s.Name); app.Graph != nil {
-		for _, u := range storedSecrets(&model.Application{Graph: app.Graph, Instances: app.Instances}) {
-			if missing, err := s.opt.Trust.Missing(s.Source, secretUses([]model.SecretUse{u})); err == nil && len(missing) == 0 {
-				names = append(names, u.Ref.Name)
-			}
-		}
+		places = secrets.Stored(&model.Application{Graph: app.Graph, Instances: app.Instances})
 	}
-	for _, r := range secret.References(strings.Join(texts, "\n")) {
-		if r.Kind == secret.Kept {
-			names = append(names, r.Name)
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	values, err := s.secrets().Export(places, settings)
+	maps.Copy(m.Secrets, values)
+	return err
 }

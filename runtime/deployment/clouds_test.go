@@ -13,8 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -222,7 +224,7 @@ func TestTargetOfOneMachine(t *testing.T) {
 	if err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
 		t.Errorf("%+v, %v; compared with %+v", list, err, c.looks)
 	}
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }
@@ -315,7 +317,7 @@ func TestMovedTarget(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 	if left, err := c.Handler.List(t.Context(), fakeProperties(target.Spec{}).Properties, ""); err != nil || len(left) > 0 {
@@ -330,7 +332,7 @@ func TestSecretsOfCloud(t *testing.T) {
 	close(c.answer)
 	s, _ := c.begin(t, o)
 	s.hasMachine(t)
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }
@@ -346,7 +348,7 @@ func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 	edit(t, file, "handler = docker", "handler = docker\nmachine.ports = 8080:80")
 	s, err := Open(soon(t), o)
 	if err == nil {
-		err = s.Update(soon(t), Wanted{}, func(Plan) error { return nil }, func(string) {})
+		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(i18n.Text) {})
 	}
 	if err == nil {
 		err = s.manager.Wait(soon(t), s.Name, func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.SetupFailed })
@@ -366,7 +368,7 @@ func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 			t.Errorf("%s: %q, %v", tt.ports, p.Blockers, err)
 		}
 	}
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }

@@ -70,11 +70,11 @@ func (d *Damaged) application(what string) string {
 }
 
 // repair writes the record again from its copy, for Down. Without one, it returns what the manager or the folder tells.
-func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func(string)) (Record, error) {
+func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func(i18n.Text)) (Record, error) {
 	if errors.Is(d.reason, errNewer) {
 		return Record{}, d
 	}
-	progress(d.reason.Error() + "; continuing with what is known without it")
+	progress(i18n.Textf("%s; continuing with what is known without it", d.reason))
 	if d.spare != nil {
 		if err := d.spare.elsewhere(); err != nil {
 			return Record{}, err

@@ -31,7 +31,7 @@ func recorded(t *testing.T, root, name, source string) Record {
 
 func down(t *testing.T, root, what string) error {
 	_, err := Host{Platforms: testPlatforms(), Root: root, Brokers: drivers.All()}.Down(
-		soon(t), what, slog.New(slog.DiscardHandler), func(text string) { t.Log(text) })
+		soon(t), what, slog.New(slog.DiscardHandler), func(r api.Report) { t.Log(r.Text) })
 	return err
 }
 

@@ -24,6 +24,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/faults"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
+	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -60,7 +62,7 @@ type Options struct {
 	Durations func(dir string, app *model.Application) (mock.Script, error)
 	// Beat is the interval between two heartbeats of an agent; 1 s when zero.
 	Beat time.Duration
-	// Grace is how long recipes may make no progress when everything is undeployed; the constant Grace when zero.
+	// Grace is how long recipes may make no progress when everything is undeployed; removal.Grace when zero.
 	Grace time.Duration
 	// Secret returns the value of ${secret:NAME}; nil if there is no store of secrets.
 	Secret func(name string) (string, error)
@@ -71,7 +73,7 @@ type Options struct {
 	Listen func(*Running) (Listener, error)
 	// Progress receives progress while the deployment opens, such as the start of RabbitMQ; it may be nil. Later progress is reported by
 	// events of the kind feed.Progress.
-	Progress func(string)
+	Progress func(i18n.Text)
 	Log      *slog.Logger // nil disables logging
 }
 
@@ -101,7 +103,7 @@ type shared struct {
 	Record
 	opt        Options
 	log        *slog.Logger
-	tell       func(string) // Options.Tell
+	tell       func(i18n.Text) // Options.Tell
 	provider   platform.Provider
 	manager    *managerd.Manager
 	listener   Listener
@@ -123,7 +125,8 @@ type shared struct {
 	opening    sync.Mutex     // guards apps
 	apps       map[int]*perApp
 	brokers    *brokers.Set
-	mu         sync.Mutex // guards the record and the requests
+	generated  *secrets.Generated
+	mu         sync.Mutex // guards the record
 }
 
 // Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not
@@ -150,6 +153,7 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	first := f.Created.IsZero()
 	s := &Running{Application: f.Application, perApp: &perApp{}, shared: &shared{
 		Record: f, opt: o, log: o.Log, unlock: unlock, ends: make(chan struct{}), leaves: make(chan struct{}), apps: map[int]*perApp{},
+		generated: f.Generated(),
 	}}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
@@ -210,9 +214,9 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Record, 
 // clear removes a deployment whose broker never ran. The caller holds its lock.
 func (f Record) clear(ctx context.Context) error {
 	if f.Platform().FindEngine != nil && f.Engine == "" { // no engine was found, so there is nothing to remove
-		return f.remove()
+		return removal.Folder(f.Dir)
 	}
-	return removeAll(ctx, f, func(string) {})
+	return f.remains().Remove(ctx, func(i18n.Text) {})
 }
 
 // start starts all parts, each after those that it needs.
@@ -284,8 +288,13 @@ func (s *Running) openManager(ctx context.Context) error {
 		},
 		Permit: func(m manager.Machine) (map[string]string, error) { return s.about(m.App).permit(m) }, NoScripts: true, Route: s.route, Log: s.log,
 		HostStays: s.hostStays, Console: s.consoleReader(),
-		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) { return s.about(app).secretValue(uses) },
-		Folder:         func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
+		InstanceSecret: func(app string, uses []model.SecretUse) (string, error) {
+			if ref := uses[0].Ref; ref.Generated() {
+				return s.generated.Value(app, ref)
+			}
+			return s.about(app).secrets().Value(uses)
+		},
+		Folder: func(app string) string { return s.about(app).Source }, Mail: func(app string) (mail.Sender, error) { return s.about(app).mail() },
 		Webhook:     func(app, key string) (webhook.Hook, error) { return s.about(app).webhook(key) },
 		Environment: s.Environment, Takeover: s.Takeover.forManager(), Restarts: s.Platform().Restarts,
 	}, s.faults.Connect)
@@ -373,7 +382,7 @@ func (s *Running) Status() api.Status {
 		st.Instances[n].Outlook = outlooks[i.Path]
 	}
 	st.SetEndpoint()
-	s.Current().addReleases(&st, app)
+	s.Current().Releases().AddTo(&st, app)
 	return st
 }
 
@@ -404,7 +413,7 @@ func (s *Running) Current() Record {
 	f := s.Record
 	f.Application = s.Application
 	if s.opened.Load() {
-		f.live, f.index = s.manager, &s.releases
+		f.live, f.tracker = s.manager, s.releases
 	}
 	return f
 }
@@ -424,7 +433,9 @@ func (s *Running) changeRecord(change func(*Stored)) error {
 }
 
 // announce publishes a text as an event.
-func (s *Running) announce(text string) { s.Feed().Publish(feed.Event{What: feed.Said, Text: text}) }
+func (s *Running) announce(text i18n.Text) {
+	s.Feed().Publish(feed.Event{What: feed.Said, Text: text.String()})
+}
 
 // Feed returns the events of the manager.
 func (s *Running) Feed() *feed.Feed { return s.manager.Feed() }

@@ -10,12 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/runtime/target/local"
@@ -61,7 +63,7 @@ func clean(t *testing.T, o Options) {
 	testenv.KeepLogs(t, o.Root)
 	list, _ := o.Host().List()
 	for _, f := range list {
-		_ = removeAll(context.Background(), f, func(string) {})
+		_ = f.remains().Remove(context.Background(), func(i18n.Text) {})
 	}
 }
 
@@ -127,7 +129,7 @@ func TestUpAgainDown(t *testing.T) {
 	if !c.Empty() || machines(t, s.Record) != made+1 || s.Address != st.Broker.Address {
 		t.Errorf("up again: %v, %d machines, broker at %s", c.Lines(), machines(t, s.Record), s.Address)
 	}
-	if err := s.Down(soon(t), 10*time.Second, func(text string) { t.Log(text) }); err != nil {
+	if err := s.Down(soon(t), 10*time.Second, func(r api.Report) { t.Log(r.Text) }); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
@@ -154,7 +156,7 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 	if c, err = s.Plan(soon(t)); err != nil || !c.Empty() {
 		t.Errorf("once more: %v, %v", c.Lines(), err)
 	}
-	if err := s.Down(soon(t), 10*time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), 10*time.Second, func(api.Report) {}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -170,7 +172,7 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 	if n := machines(t, s.Record); n != 1 {
 		t.Fatalf("%d machines", n)
 	}
-	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
+	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(api.Report) {}); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
@@ -201,7 +203,7 @@ func TestDamagedMemory(t *testing.T) {
 	if n := machines(t, s.Record); n != 1 {
 		t.Errorf("%d machines go on", n)
 	}
-	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(string) {}); err != nil {
+	if _, err := o.Host().Down(soon(t), o.Source, o.Log, func(api.Report) {}); err != nil {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(o.Root); err != nil || len(left) != 0 {
@@ -214,14 +216,14 @@ func TestAKilledRemovalIsSwept(t *testing.T) {
 	t.Parallel()
 	o := ground(t, "hello")
 	defer clean(t, o)
-	left := filepath.Join(o.Root, "hello-1"+removed)
+	left := filepath.Join(o.Root, "hello-1"+removal.Suffix)
 	if err := os.MkdirAll(left, 0o700); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(left, recordFile), []byte(`{"format": 1, "name": "Hello"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := o.Host().Down(soon(t), "Hello", o.Log, func(string) {}); !errors.Is(err, api.ErrNoDeployment) {
+	if _, err := o.Host().Down(soon(t), "Hello", o.Log, func(api.Report) {}); !errors.Is(err, api.ErrNoDeployment) {
 		t.Errorf("down finds %v", err)
 	}
 	if _, err := os.Stat(left); !errors.Is(err, os.ErrNotExist) {
@@ -251,7 +253,7 @@ func TestUpWaitsForReaders(t *testing.T) {
 	}
 	held()
 	s, _ = up(t, o)
-	if err := s.Down(soon(t), time.Minute, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Minute, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }

@@ -71,7 +71,7 @@ func TestResolveDrift(t *testing.T) {
 	if list := look(); !slices.Equal(list, []api.Drift{resized}) {
 		t.Errorf("what was accepted of the last machine is not accepted of this one: %+v", list)
 	}
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -217,7 +218,7 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 	}
 	if news := w.notices.news(now, f.expiries(), removes); news != "" {
 		s.log.Warn(news)
-		s.progress(news)
+		s.progress(i18n.Pending(news))
 	}
 	if !removes || now.Before(w.next) {
 		return false

@@ -64,3 +64,16 @@ func (s *Running) Unnoticed() time.Time {
 	}
 	return time.Time{}
 }
+
+// request sends an operation to the manager that a removal cancels.
+func (s *Running) request(ctx context.Context, op manager.Op) error {
+	_, err := s.Submit(ctx, op)
+	return err
+}
+
+// Submit is Do with the id of the operation.
+func (s *Running) Submit(ctx context.Context, op manager.Op) (id string, err error) {
+	id, err = s.manager.Do(ctx, s.Name, op)
+	s.removal.AddOperation(id)
+	return id, err
+}

@@ -91,19 +91,6 @@ func (f *Record) completed(t *template.Template, dir string) (*template.Template
 	return t.WithImages(l), nil
 }
 
-// keepLock stores the build of a template with the files of its release, so that a return to it builds nothing.
-func keepLock(t *template.Template, release string) error {
-	if t.Lock.Format == 0 {
-		return nil
-	}
-	file := filepath.Join(release, template.LockFile)
-	text, err := json.Marshal(t.Lock)
-	if err = errors.Join(err, os.MkdirAll(filepath.Dir(file), 0o700)); err != nil {
-		return err
-	}
-	return writePrivate(file, text)
-}
-
 // reviewImages adds to a plan what its platform cannot do with the images and the keys of containers.
 func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 	t := c.from

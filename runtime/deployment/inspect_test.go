@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/platform/ssh"
 )
 
@@ -51,7 +53,7 @@ func TestPlanInspectsHosts(t *testing.T) {
 	} {
 		o.Unadmitted = tt.unadmitted
 		o.Target = map[string]string{"handler": "embedded", "embedded.ip": host, "scp.keyfile": tt.key, "scp.disable.host.validation": "true"}
-		c, err := Preview(soon(t), o, Wanted{})
+		c, err := Preview(soon(t), o, release.Wanted{})
 		said := strings.Join(slices.Concat(c.refusals(), c.Notes), "\n")
 		if err != nil || !strings.HasPrefix(said, tt.want) || (c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
 			t.Errorf("%+v: %q, %v", tt, said, err)
@@ -88,7 +90,7 @@ func TestUserDataOfATarget(t *testing.T) {
 			key, value, _ := strings.Cut(one, "=")
 			wrong.Target["/vm "+key] = value
 		}
-		if changes, err := Preview(soon(t), wrong, Wanted{}); err != nil ||
+		if changes, err := Preview(soon(t), wrong, release.Wanted{}); err != nil ||
 			!strings.Contains(strings.Join(changes.Blockers, ""), want) {
 			t.Errorf("%s: %q, %v", keys, changes.Blockers, err)
 		}
@@ -99,7 +101,7 @@ func TestUserDataOfATarget(t *testing.T) {
 		t.Error(spec.UserData)
 	}
 	s.hasMachine(t)
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -94,15 +95,18 @@ func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, disp
 
 // createFrom creates the application in the manager, with the template as its first release.
 func (s *Running) createFrom(ctx context.Context, t *template.Template, description string) error {
-	s.updating <- struct{}{}
-	defer s.unlockUpdates()
+	if err := s.releases.Lock(ctx); err != nil {
+		return err
+	}
+	defer s.releases.Unlock()
 	f := s.Current()
 	t, err := f.completed(t, s.Source)
 	if err != nil {
 		return err
 	}
-	first := Plan{New: true, from: t, named: t, release: releasePlan{content: contentOf(t)}}
-	_, err = s.keepRelease(first, api.CallerOf(ctx).Name)
+	first := Plan{New: true, from: t, named: t}
+	first.release.Compare(t, api.App{})
+	_, err = s.releases.Add(first.change(api.CallerOf(ctx).Name))
 	if err == nil {
 		err = s.writeDurations(t.App)
 	}
@@ -137,9 +141,9 @@ func (s *Running) Delete(ctx context.Context) error {
 
 // discard removes an application without machines. The caller holds the lock of members.
 func (s *Running) discard(ctx context.Context, g *model.Graph) error {
-	s.ending.Do(func() { close(s.downs) })
+	s.removal.Request()
 	s.forgetTargets(ctx, g)
-	return s.remove(ctx, func(string) {})
+	return s.remove(ctx, func(api.Report) {})
 }
 
 // CheckStart returns why a plan would not create the missing machines at and below a path: budget, quotas, the end of
@@ -160,7 +164,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		return path != "" && i.Name != root && !exists["/"+i.Name]
 	})
 	stored := f.storedSecrets(t.App)
-	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source), secretUses(stored))}
+	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source), secrets.Uses(stored))}
 	_, c.Blockers = f.previewExpiry(time.Now())
 	if estimator, is := s.provider.(platform.Estimator); is {
 		e, err := estimator.Estimate(ctx, s.Source, t, func(path string) bool { return exists[path] })
@@ -169,7 +173,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		}
 		c.Expenses, c.Blockers = e.Expenses, append(c.Blockers, e.Reach.Blockers...)
 	}
-	return cmp.Or(c.refuse(), s.checkTrust(c), s.checkSecrets(secretsOf(s.provider, t, stored)))
+	return cmp.Or(c.refuse(), s.checkTrust(c), s.secrets().Check(secrets.Needed(s.provider, t, stored)))
 }
 
 // asTemplate returns the graph and the targets of an application as they are now, without its instances.

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/target"
@@ -33,7 +35,7 @@ func TestSecondManager(t *testing.T) {
 	}
 	second := o
 	second.Root = filepath.Join(t.TempDir(), "sites")
-	changes, err := Preview(soon(t), second, Wanted{})
+	changes, err := Preview(soon(t), second, release.Wanted{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +53,7 @@ func TestSecondManager(t *testing.T) {
 	if err := list[0].Remove(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if changes, err = Preview(soon(t), second, Wanted{}); err != nil || changes.refuse() != nil {
+	if changes, err = Preview(soon(t), second, release.Wanted{}); err != nil || changes.refuse() != nil {
 		t.Errorf("the way is free: %v, %v", err, changes.refuse())
 	}
 	_ = os.RemoveAll(s.Dir)
@@ -101,7 +103,7 @@ func TestLongerEnvironment(t *testing.T) {
 	if want := s.Created.Add(5 * time.Hour); err != nil || len(list) != 1 || !list[0].Origin.Expires.Equal(want) {
 		t.Errorf("%+v, %v; want the end %s", list, err, want)
 	}
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }

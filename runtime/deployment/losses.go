@@ -7,6 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -22,7 +23,7 @@ type written struct {
 }
 
 // findLosses marks the steps that can lose data. It returns notes about the files of replaced images.
-func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Plan, files releasePlan) []string {
+func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Plan, files release.Choice) []string {
 	images, disposable := map[string]written{}, f.disposable(files)
 	c.losses = map[int]string{}
 	for _, step := range c.Diff.Steps {
@@ -90,10 +91,10 @@ func movedValue(before, after []model.Variable) string {
 }
 
 // disposable returns the components whose data the environment gives up. A return follows the latest files.
-func (f *Record) disposable(files releasePlan) []string {
-	dir := files.dir
-	if now := files.kept.current(); files.Back && now.Foreign {
-		dir = f.releasesDir(now.Folder)
+func (f *Record) disposable(files release.Choice) []string {
+	dir := files.Dir
+	if now := files.Kept.Current(); files.Back && now.Foreign {
+		dir = f.Releases().Dir(now)
 	} else if files.Back {
 		dir = f.Source
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -62,7 +63,7 @@ func TestLossesOfAnImage(t *testing.T) {
 		if !tt.removed {
 			c.Diff.Machines = []string{"/vm"}
 		}
-		if new(Record).findLosses(t.Context(), tt.where, &c, releasePlan{}); (c.losses[1] != "") != tt.loses {
+		if new(Record).findLosses(t.Context(), tt.where, &c, release.Choice{}); (c.losses[1] != "") != tt.loses {
 			t.Errorf("%s: the loss is %q", name, c.losses[1])
 		}
 	}

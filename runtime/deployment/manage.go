@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
 const (
-	// UndeployTimeout limits how long undeploying a lab may take, even with progress.
-	UndeployTimeout = 2 * time.Minute
 	// idleTimeout is how long a manager without a deployment waits for another program to connect.
 	idleTimeout = 10 * time.Second
 	// checkEvery is how often the connection to the broker and the need for the manager are checked.
@@ -39,10 +39,15 @@ func (s *Running) Manage(ctx context.Context) error {
 	defer tick.Stop()
 	used, outage, expiry := time.Now(), brokerOutage{}, expiryWatch{notices: expiryNotices{}}
 	expiry.removes = s.Current().removesExpired()
+	down := func() error {
+		return s.Down(context.WithoutCancel(ctx), removal.Timeout(s.Environment), func(r api.Report) {
+			s.Feed().Publish(feed.Event{What: feed.Progress, Text: r.Text.String(), Unclean: r.Unclean})
+		})
+	}
 	for {
 		select {
 		case <-s.ends:
-			return s.Down(context.WithoutCancel(ctx), s.undeployTimeout(), s.progress)
+			return down()
 		case <-s.leaves:
 			return s.Leave(context.WithoutCancel(ctx))
 		case <-ctx.Done():
@@ -58,7 +63,7 @@ func (s *Running) Manage(ctx context.Context) error {
 				s.progress(news)
 			}
 			if expiry.check(ctx, s, now) {
-				return s.Down(context.WithoutCancel(ctx), s.undeployTimeout(), s.progress)
+				return down()
 			}
 			there, deployed := s.deployed()
 			if s.listener.Connected() || deployed {
@@ -70,7 +75,7 @@ func (s *Running) Manage(ctx context.Context) error {
 			if there {
 				return s.Leave(context.WithoutCancel(ctx))
 			}
-			return s.Down(context.WithoutCancel(ctx), s.undeployTimeout(), s.progress)
+			return down()
 		}
 	}
 }
@@ -85,9 +90,9 @@ func (s *Running) deployed() (there, deployed bool) {
 }
 
 // progress tells users what takes time: while the deployment opens by Options.Progress, then as an event.
-func (s *Running) progress(text string) {
+func (s *Running) progress(text i18n.Text) {
 	if s.opened.Load() {
-		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})
+		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text.String()})
 	} else if s.tell != nil {
 		s.tell(text)
 	}
@@ -98,7 +103,7 @@ type brokerOutage map[string]bool
 
 // news returns what to report about a state of the connection; "" for nothing. Attempts to connect fail in turn for the same few reasons, so each
 // reason is reported once.
-func (o brokerOutage) news(st bus.State) string {
+func (o brokerOutage) news(st bus.State) i18n.Text {
 	trouble := cmp.Or(st.Blocked, st.Reason)
 	if st.Status == bus.Ready {
 		trouble = st.Blocked
@@ -112,7 +117,7 @@ func (o brokerOutage) news(st bus.State) string {
 		return ""
 	}
 	o[trouble] = true
-	return "the broker is unavailable: " + trouble + "; retrying"
+	return i18n.Textf("the broker is unavailable: %s; retrying", trouble)
 }
 
 // ownEnd matches the address of this side of a connection, whose port is another one at each attempt.

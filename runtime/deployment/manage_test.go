@@ -26,7 +26,7 @@ func TestUpTellsOutagesBriefly(t *testing.T) {
 		{Status: bus.Ready},
 	} {
 		if news := outage.news(st); news != "" {
-			told = append(told, news)
+			told = append(told, news.String())
 		}
 	}
 	want := []string{

@@ -22,7 +22,7 @@ import (
 const removalsFile = "removals"
 
 // findToRemove is Find for Down. It repairs a damaged record, and returns api.ErrMistaken instead of api.ErrNoDeployment where that fits.
-func (h Host) findToRemove(ctx context.Context, what string, progress func(string)) (Record, error) {
+func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.Text)) (Record, error) {
 	f, err := h.Find(what)
 	if d, is := errors.AsType[*Damaged](err); is {
 		if f, err = d.repair(ctx, h, what, progress); err == nil && d.spare != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -34,7 +35,7 @@ func TestSurgeCountsForPricesAndQuotas(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(o.Source, model.RolloutFile), line, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		c, err := f.previewFor(soon(t), o, app, Wanted{})
+		c, err := f.previewFor(soon(t), o, app, release.Wanted{})
 		text := strings.Join(c.Lines(), "\n")
 		if err != nil || c.Expenses == nil || refused != (len(c.Expenses.Refused) > 0) {
 			t.Fatalf("%v\n%s", err, text)
@@ -43,16 +44,6 @@ func TestSurgeCountsForPricesAndQuotas(t *testing.T) {
 			if !strings.Contains(text, part) {
 				t.Errorf("no %q in\n%s", part, text)
 			}
-		}
-	}
-}
-
-func TestOrBackEndsAtThePointOfNoReturn(t *testing.T) {
-	failed := release{Release: api.Release{Number: 2, Result: api.ReleaseFailed}, OrBack: true}
-	for noReturn, back := range map[string]bool{"": true, "a job has run": false} {
-		app := api.App{Rollout: manager.RolloutStatus{Release: 2, State: manager.RolloutPaused, NoReturn: noReturn}}
-		if failed.wantsBack(app) != back {
-			t.Errorf("%q: the way back is not %t", noReturn, back)
 		}
 	}
 }

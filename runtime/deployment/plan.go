@@ -18,6 +18,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -60,7 +62,7 @@ type Plan struct {
 	secrets, unused   []string
 	oldAgents         []string        // the machines whose agents are upgraded first
 	version           *api.AppVersion // that it returns to; nil for the files of the user
-	release           releasePlan
+	release           release.Choice
 	settingsPlan      settingsPlan
 	retargeted        bool // it has other targets than the deployment
 	settings          bool // it has other settings than those that the manager reads while it runs
@@ -173,12 +175,12 @@ func nameOf(source string) (string, error) {
 
 // makePlan compares a deployment with a template of its files. app is the zero value if nothing is deployed.
 func (f *Record) makePlan(
-	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, files releasePlan,
+	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, files release.Choice,
 ) (Plan, error) {
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
 	c.named = asDeployed(t, app)
 	stored := f.storedSecrets(t.App)
-	c.Uses = slices.Concat(hostUses(where, t, f.Source), secretUses(stored), f.mailUses(),
+	c.Uses = slices.Concat(hostUses(where, t, f.Source), secrets.Uses(stored), f.mailUses(),
 		sources.Uses(f.Source, t.GitSources))
 	if app.Damaged != "" {
 		return c, i18n.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
@@ -220,7 +222,7 @@ func (f *Record) makePlan(
 		f.review(ctx, where, &c, app)
 	}
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
-	c.secrets = secretsOf(where, t, stored)
+	c.secrets = secrets.Needed(where, t, stored)
 	f.annotate(where, &c)
 	c.Notes = slices.Concat(c.Notes, f.findLosses(ctx, where, &c, files), closedPortNotes(c), settingNotes)
 	return c, err
@@ -252,13 +254,13 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 
 // difference returns the steps from a deployment to its files.
 func (f *Record) difference(
-	t *template.Template, app managerd.App, files releasePlan, replaced map[string]plan.Replacement,
+	t *template.Template, app managerd.App, files release.Choice, replaced map[string]plan.Replacement,
 ) plan.Plan {
 	w := want(t, files.Wanted)
 	w.Replace, w.First = replaced, f.handovers(asDeployed(t, app), app)
 	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
 	p := plan.Make(w, app.Have())
-	if files.resumes && (p.Conflict != nil || p.Phases != nil) {
+	if files.Resumes && (p.Conflict != nil || p.Phases != nil) {
 		return plan.Plan{} // the open rollout keeps its own order, stages and machines
 	}
 	return p
@@ -278,7 +280,7 @@ func (f *Record) context(targets []template.Target) string {
 		text += fmt.Sprintf(" %q %q %t", t.Component, t.Text, t.Default)
 	}
 	if f.Environment != "" {
-		prices, _ := filesDigest(filepath.Join(f.Source, price.Folder)) // there may be none; expenses reports those that cannot be read
+		prices, _ := release.FilesDigest(filepath.Join(f.Source, price.Folder)) // there may be none; expenses reports errors
 		text += fmt.Sprintf(" %q %x", f.Target, prices)
 		for _, p := range target.Each(f.Target) {
 			extra, _ := platform.ReadExtra(f.Source, p[target.UserDataExtra]) // inspect reports errors
@@ -289,7 +291,7 @@ func (f *Record) context(targets []template.Target) string {
 }
 
 // want describes a template for the planner.
-func want(t *template.Template, w Wanted) plan.Want {
+func want(t *template.Template, w release.Wanted) plan.Want {
 	return plan.Want{
 		App: t.App, Template: manager.TemplateID(t.ID), Recipes: managerd.RecipesOf(t), Start: true, Resume: true,
 		Restart: w.Restart, AtOnce: w.AtOnce, Back: w.Back, Live: w.Live,

@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/runtime/deployment/release"
 )
 
 // After a rename of the folder, the first plan names the deployment that exists, and a command that removes it.
@@ -14,7 +16,7 @@ func TestPlanOfARenamedFolder(t *testing.T) {
 	first := recorded(t, o.Root, "Hello", o.Source)
 	notes := func() string {
 		t.Helper()
-		p, err := Preview(soon(t), o, Wanted{})
+		p, err := Preview(soon(t), o, release.Wanted{})
 		if err != nil {
 			t.Fatal(err)
 		}

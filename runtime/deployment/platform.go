@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -38,9 +36,11 @@ func (f Record) ForPlatform() platform.Deployment {
 }
 
 // openProvider returns what makes the machines of the deployment. The caller closes it. progress may be nil.
-func (f Record) openProvider(progress func(string)) platform.Provider {
+func (f Record) openProvider(progress func(i18n.Text)) platform.Provider {
 	d := f.ForPlatform()
-	d.Progress = progress
+	if progress != nil {
+		d.Progress = func(text string) { progress(i18n.Pending(text)) }
+	}
 	return f.Platform().Open(d)
 }
 
@@ -51,7 +51,7 @@ func (o Options) firstChoice(ctx context.Context) (machines platform.Kind, recip
 		p, reason = o.Platforms.Default(ctx)
 	}
 	if reason != nil && o.Progress != nil {
-		o.Progress(fmt.Sprintf("machines are %s of this host: %v", p.Kind, reason))
+		o.Progress(i18n.Textf("machines are %s of this host: %v", p.Kind, reason))
 	}
 	return p.Kind, cmp.Or(o.Recipes, p.Recipes, Simulated)
 }
@@ -341,28 +341,7 @@ func (f *Record) unusedImages(t *template.Template) (images []string) {
 	return slices.Compact(images)
 }
 
-// secretsOf returns the names of the secrets that the machines of an application need, sorted.
-func secretsOf(p platform.Provider, t *template.Template, inValues []model.SecretUse) []string {
-	names := map[string]bool{}
-	for _, u := range inValues {
-		names[u.Ref.Name] = true
-	}
-	for m := range platform.Machines(t.App) {
-		for _, value := range m.Properties {
-			for _, r := range secret.References(value) {
-				if r.Kind == secret.Sealed && r.Stored() {
-					names[r.Name] = true
-				}
-			}
-		}
-		m.Properties = template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties()
-		for _, value := range p.Properties(m, nil) {
-			for _, r := range secret.References(value) {
-				if r.Stored() {
-					names[r.Name] = true
-				}
-			}
-		}
-	}
-	return slices.Sorted(maps.Keys(names))
+// hostStays reports whether recipes of a machine with these properties change a host that outlives the machine.
+func (s *Running) hostStays(properties map[string]string) bool {
+	return s.Current().Recipes == Run && s.opt.Platforms.ForTarget(properties).HostsStay
 }

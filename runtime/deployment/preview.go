@@ -11,8 +11,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -45,13 +47,13 @@ func (o Options) Retargets(f Record) bool { return o.Target != nil && !maps.Equa
 
 // settings returns a text that changes with the files that a manager reads while it runs.
 func (f *Record) settings() string {
-	own, _ := filesDigest(filepath.Join(f.Source, ".roboconf")) // the plan reports files that cannot be read
+	own, _ := release.FilesDigest(filepath.Join(f.Source, ".roboconf")) // the plan reports files that cannot be read
 	return own + f.context(nil)
 }
 
 // Preview returns the plan that a manager with these options makes, without one. It changes nothing. The options are
 // those of Planned, and Draft.
-func Preview(ctx context.Context, o Options, w Wanted) (Plan, error) {
+func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	f, err := o.Host().FindFolder(o.Source, o.Environment)
 	if !errors.Is(err, api.ErrNoDeployment) {
 		var c Plan
@@ -73,7 +75,7 @@ func Preview(ctx context.Context, o Options, w Wanted) (Plan, error) {
 }
 
 // preview is Preview for a deployment that exists.
-func (f Record) preview(ctx context.Context, o Options, w Wanted) (Plan, error) {
+func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 	if err := f.CheckOptions(o.Machines, o.Recipes); err != nil {
 		return Plan{}, err
 	}
@@ -103,7 +105,7 @@ func (f Record) preview(ctx context.Context, o Options, w Wanted) (Plan, error) 
 }
 
 // previewFor compares an application with the files of the options.
-func (f Record) previewFor(ctx context.Context, o Options, app api.App, w Wanted) (Plan, error) {
+func (f Record) previewFor(ctx context.Context, o Options, app api.App, w release.Wanted) (Plan, error) {
 	source, inspected := f.Source, f
 	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
 		f.Source, inspected.Target = o.Draft, maps.Clone(f.Target)
@@ -130,34 +132,34 @@ func (f Record) previewFor(ctx context.Context, o Options, app api.App, w Wanted
 }
 
 // readWanted reads the files that the deployment should have.
-func (f *Record) readWanted(w Wanted, app api.App) (files releasePlan, t *template.Template, err error) {
-	if files, err = f.locate(w, app); err == nil {
-		t, err = template.Read(files.dir)
+func (f *Record) readWanted(w release.Wanted, app api.App) (files release.Choice, t *template.Template, err error) {
+	if files, err = f.Releases().Choose(w, app, f.Source); err == nil {
+		t, err = template.Read(files.Dir)
 	}
 	if err == nil {
-		t, err = f.completed(t, files.dir)
+		t, err = f.completed(t, files.Dir)
 	}
 	if err == nil {
-		files.compare(t, app)
+		files.Compare(t, app)
 	}
 	return files, t, err
 }
 
 // complete adds what a plan needs from the user, and how its files relate to the releases.
-func (f *Record) complete(c *Plan, trusted trust.Store, source string, files releasePlan) (err error) {
-	c.Dir, c.release = files.dir, files
-	if r := files.target; r != nil {
+func (f *Record) complete(c *Plan, trusted trust.Store, source string, files release.Choice) (err error) {
+	c.Dir, c.release = files.Dir, files
+	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
 		c.Notes = append(slices.Clip(c.Notes), c.version.Note())
 		if r.Result == api.ReleaseFailed || r.Result == api.ReleaseAborted {
-			c.Notes = append(c.Notes, "! "+r.outcome())
+			c.Notes = append(c.Notes, i18n.Textf("! %s", r.Outcome()).String())
 		}
 	}
-	if note := files.note(c.Before.Rollout, c.Empty()); note != "" {
-		c.Notes = append(slices.Clip(c.Notes), note)
+	if note := files.RolloutNote(c.Before.Rollout, c.Empty()); note != "" {
+		c.Notes = append(slices.Clip(c.Notes), note.String())
 	}
-	if note := files.foreignNote(); note != "" && !c.Empty() {
-		c.Notes = append(slices.Clip(c.Notes), note)
+	if note := files.ForeignNote(); note != "" && !c.Empty() {
+		c.Notes = append(slices.Clip(c.Notes), note.String())
 	}
 	c.untrusted, err = trusted.Missing(source, c.Uses)
 	return err

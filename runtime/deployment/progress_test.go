@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -93,7 +95,7 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 	if got := endpoints("203.0.113.7", properties); !slices.Equal(got, []string{"http://203.0.113.7/"}) {
 		t.Errorf("the endpoints are %q", got)
 	}
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }
@@ -104,7 +106,7 @@ func TestFirstPlanInACloud(t *testing.T) {
 	_, o := inCloud(t)
 	o.Target[target.Expires], o.Target["/vm "+target.Expires] = "8h", "8h"
 	lines := func() []string {
-		c, err := Preview(soon(t), o, Wanted{})
+		c, err := Preview(soon(t), o, release.Wanted{})
 		if err != nil || c.Doable() != 1 || len(c.Expenses.Limits) != 1 {
 			t.Fatalf("%q, %v", c.Lines(), err)
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -37,7 +38,7 @@ func (s *Running) planning() Record {
 }
 
 // Propose returns the plan that Update applies with these parameters. It keeps the plan, and changes nothing.
-func (s *Running) Propose(ctx context.Context, w Wanted) (Plan, error) {
+func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
 	f := s.planning()
 	app := s.Present()
 	files, t, err := f.readWanted(w, app)
@@ -66,18 +67,18 @@ func (s *Running) Proposed() Plan {
 
 // Plan reads the folder of the application again and returns the steps that bring the deployment to its state, for
 // Apply. It stores the files and does not change the deployment.
-func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx, Wanted{}) }
+func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx, release.Wanted{}) }
 
 // planFor is Plan with the parameters of Update. It returns the proposed plan if nothing has changed since.
-func (s *Running) planFor(ctx context.Context, w Wanted) (Plan, error) {
+func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 	f := s.planning()
-	files, err := f.locate(w, s.Present())
+	files, err := f.Releases().Choose(w, s.Present(), f.Source)
 	if err != nil {
 		return Plan{}, err
 	}
-	t, err := s.manager.LoadApart(ctx, files.dir, true, s.own("", ""))
+	t, err := s.manager.LoadApart(ctx, files.Dir, true, s.own("", ""))
 	if err == nil {
-		t, err = f.completed(t, files.dir)
+		t, err = f.completed(t, files.Dir)
 	}
 	if err == nil {
 		err = s.writeDurations(t.App)
@@ -86,7 +87,7 @@ func (s *Running) planFor(ctx context.Context, w Wanted) (Plan, error) {
 		return Plan{}, err
 	}
 	app, _ := s.manager.App(s.Name)
-	files.compare(t, app)
+	files.Compare(t, app)
 	if p := s.proposed.Swap(nil); p.holds(f.inputsOf(t, app, files)) {
 		c := p.plan
 		c.from, c.release = t, files
@@ -106,8 +107,8 @@ func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 }
 
 // inputsOf returns a digest of everything on this host that a plan depends on.
-func (f *Record) inputsOf(t *template.Template, app api.App, files releasePlan) [sha256.Size]byte {
+func (f *Record) inputsOf(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
 	flags := []bool{files.Restart, files.AtOnce, files.Back, files.Live, f.unadmitted}
-	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q", files.content, files.dir, files.Release,
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q", files.Content, files.Dir, files.Release,
 		app.Name, app.Version, flags, f.context(t.Targets), f.settings()))
 }

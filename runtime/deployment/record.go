@@ -21,6 +21,8 @@ import (
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -76,10 +78,10 @@ type Record struct {
 	Application
 	platforms  platform.Registry // see Host
 	drivers    brokers.Drivers
-	live       *managerd.Manager // nil unless this process manages it
-	index      *releaseStore     // the same
-	unadmitted bool              // see Options
-	retargeted bool              // for a plan: Target is not the stored one
+	live       *managerd.Manager      // nil unless this process manages it
+	tracker    *release.Tracker[Plan] // the same
+	unadmitted bool                   // see Options
+	retargeted bool                   // for a plan: Target is not the stored one
 }
 
 // Root returns the folder for the deployments of a user: $XDG_STATE_HOME/roboconf/sites.
@@ -152,8 +154,8 @@ func checkDomain(name string) error {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("._-", r)
 	}
 	if len(name) > 40 || strings.ContainsFunc(name, other) || strings.HasPrefix(name, ".") || strings.HasPrefix(name, "-") {
-		return i18n.Errorf("name a deployment %q: use up to 40 letters, digits, dots, dashes and underscores, not beginning with a dot or a dash",
-			name)
+		return i18n.Errorf("name a deployment %q: use up to 40 letters, digits, dots, dashes and underscores, "+
+			"not beginning with a dot or a dash", name)
 	}
 	return nil
 }
@@ -216,7 +218,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 		return nil, nil, i18n.Errorf("read %s: %w", root, err)
 	}
 	for _, e := range entries {
-		if !e.IsDir() || strings.HasSuffix(e.Name(), removed) {
+		if !e.IsDir() || strings.HasSuffix(e.Name(), removal.Suffix) {
 			continue
 		}
 		f, err := h.read(filepath.Join(root, e.Name()))
@@ -285,38 +287,6 @@ func readRecord(dir, name string) (Record, error) {
 	}
 	f.Application = f.Stored.Application
 	return f, nil
-}
-
-// removed is added to the name of a folder that is being removed. Then it is no deployment any more.
-const removed = ".removed"
-
-// remove removes the folder of a deployment, at once for other programs. If it crashes, the next down removes the rest.
-func (f Record) remove() error {
-	gone := f.Dir + removed
-	if err := os.RemoveAll(gone); err != nil {
-		return i18n.Errorf("remove what an earlier down left: %w", err)
-	}
-	if err := os.Rename(f.Dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return i18n.Errorf("remove the state of the deployment: %w", err)
-	}
-	if err := os.RemoveAll(gone); err != nil {
-		return i18n.Errorf("remove the state of the deployment: %w", err)
-	}
-	return nil
-}
-
-// removeLeftovers removes what an interrupted down left.
-func removeLeftovers(root string) error {
-	left, err := filepath.Glob(filepath.Join(root, "*"+removed))
-	if err != nil {
-		return err
-	}
-	for _, dir := range left {
-		if err := os.RemoveAll(dir); err != nil {
-			return i18n.Errorf("remove what an earlier down left: %w", err)
-		}
-	}
-	return nil
 }
 
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the deployment. Deployments in

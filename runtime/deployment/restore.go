@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -51,7 +52,7 @@ func (h Host) Restore(ctx context.Context, archive io.Reader, o RestoreOptions) 
 	if err := os.MkdirAll(h.Root, 0o700); err != nil {
 		return Record{}, nil, err
 	}
-	unpacked, err := os.MkdirTemp(h.Root, "restore-*"+removed) // after a crash, the next down removes it
+	unpacked, err := os.MkdirTemp(h.Root, "restore-*"+removal.Suffix) // after a crash, the next down removes it
 	if err != nil {
 		return Record{}, nil, err
 	}
@@ -194,7 +195,8 @@ func (r *restoration) addApplications() error {
 		}
 		known = known || app.Name != ""
 		a := r.manifest.Applications[f.Name]
-		err = cmp.Or(f.dropWayBack(), r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust))
+		err = f.Releases().DisableRollback() // later releases may run by now
+		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust))
 		if f.Dir = r.dir; err == nil {
 			err = r.addGenerated(f, a.Generated)
 		}
@@ -206,15 +208,6 @@ func (r *restoration) addApplications() error {
 		return i18n.Errorf("the store in the backup has no application")
 	}
 	return nil
-}
-
-// dropWayBack keeps the release from returning to an earlier one by itself, because later ones may run by now.
-func (f Record) dropWayBack() error {
-	list, err := f.readIndex()
-	if err != nil || !list.current().OrBack {
-		return err
-	}
-	return list.withCurrent(func(r *release) { r.OrBack = false }).write(f.releasesDir(releasesFile))
 }
 
 func (r *restoration) addTrust(folder string, lines []string) error {
@@ -234,25 +227,16 @@ func (r *restoration) addTrust(folder string, lines []string) error {
 
 // addGenerated stores the generated secrets that this host lacks. Those that it has belong to its volumes.
 func (r *restoration) addGenerated(f Record, secrets []backup.Secret) error {
-	own, err := f.Generated()
-	if err != nil || len(secrets) == 0 {
-		return err
-	}
-	all := slices.Clone(own)
+	var all []api.GeneratedSecret
 	for _, s := range secrets {
-		if at, found := findGenerated(all, s.Path, s.Name); !found {
-			all = slices.Insert(all, at, api.GeneratedSecret(s))
-		} else if all[at].Value != s.Value {
-			r.note("the secret %s of %s keeps the value of this host, which differs from that of the backup", s.Name, s.Path)
-		}
+		all = append(all, api.GeneratedSecret(s))
 	}
-	r.undo = append(r.undo, func() error {
-		if len(own) == 0 {
-			return f.removeGenerated()
-		}
-		return f.keepGenerated(own)
-	})
-	return f.keepGenerated(all)
+	skipped, undo, err := f.Generated().Import(f.Name, all)
+	r.undo = append(r.undo, undo)
+	for _, s := range skipped {
+		r.note("the secret %s of %s keeps the value of this host, which differs from that of the backup", s.Name, s.Path)
+	}
+	return err
 }
 
 // retarget gives the record the targets of the files, which have the keys and the paths of this host.

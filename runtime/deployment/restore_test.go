@@ -16,10 +16,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -177,7 +179,7 @@ var laterChanges = map[string]struct {
 // upgrade applies the files, and restarts what is outdated.
 func (d *moving) upgrade() {
 	accept := func(deployment.Plan) error { return nil }
-	d.Must(d.Update(d.t.Context(), deployment.Wanted{Restart: true}, accept, func(string) {}))
+	d.Must(d.Update(d.t.Context(), release.Wanted{Restart: true}, accept, func(i18n.Text) {}))
 	d.Events.Call(d.t, "everything to start", d.Started)
 }
 
@@ -264,7 +266,7 @@ func TestRefusedRestoreLeavesNothing(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		d := newMoving(t, true)
 		archive := d.backUp()
-		passwords, err := d.Current().Generated()
+		passwords, err := d.Current().Generated().List(d.Name)
 		d.Must(err)
 		refused := func(archive []byte, want string) {
 			t.Helper()
@@ -315,7 +317,7 @@ func TestRestoreReadsFormat1(t *testing.T) {
 		d.Must(d.restore(archive, true))
 		d.Open()
 		d.Reach(lifecycle.NotDeployed, "/vm/server")
-		if releases, err := d.Current().Releases(t.Context()); err != nil || len(releases) != 1 || d.Takeover.Term.Count() != 2 {
+		if releases, err := d.Releases().Describe(d.Present()); err != nil || len(releases) != 1 || d.Takeover.Term.Count() != 2 {
 			t.Errorf("the releases are %v, %v, after %+v", releases, err, d.Takeover)
 		}
 	})

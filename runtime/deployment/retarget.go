@@ -58,7 +58,7 @@ func (s *Running) keepLabels(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			s.log.Warn("update machines", "error", err)
 			if pause = relabelPause; !failed {
-				s.progress(err.Error())
+				s.progress(i18n.FromError(err))
 			}
 		}
 		if failed = err != nil; target.Pause(ctx, pause) != nil {

@@ -9,12 +9,10 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
-
-// ErrReplaced reports that a later plan has taken over what a rollout had not done.
-var ErrReplaced = i18n.Errorf("a later rollout has replaced this one")
 
 // Apply executes a plan and waits for its rollout. Started tells whether the application has settled.
 func (s *Running) Apply(ctx context.Context, c Plan) error {
@@ -22,7 +20,7 @@ func (s *Running) Apply(ctx context.Context, c Plan) error {
 	if err != nil {
 		return err
 	}
-	return s.Follow(ctx, id, func(string) {})
+	return s.Follow(ctx, id, func(i18n.Text) {})
 }
 
 // Begin gives a plan to the manager, and returns the id of its rollout once that is stored. An empty plan without a
@@ -67,7 +65,7 @@ func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollou
 // Follow waits until a rollout is done; for a first deployment, until its steps are.
 // It returns an api.ErrStuck if it is paused, stalled or aborted instead.
 // progress hears of each batch of upgrades, of each gate, and of what the rollout waits for when that takes a while.
-func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(string)) error {
+func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(i18n.Text)) error {
 	if rolloutID == 0 {
 		return nil
 	}
@@ -76,19 +74,19 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(strin
 	ended := func(a managerd.App) bool {
 		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 0 {
 			told = r.Upgraded
-			progress(fmt.Sprintf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
+			progress(i18n.Textf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
 		}
 		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
 		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
 			gate, waited = at, r.Reason
-			progress(fmt.Sprintf("rollout %d%s%s", r.ID, api.AtGate, cmp.Or(r.Reason, r.Stage)))
+			progress(i18n.Textf("rollout %d%s%s", r.ID, api.AtGate, cmp.Or(r.Reason, r.Stage)))
 		}
 		return r.ID != rolloutID || r.State != manager.RolloutRunning || r.Settling() && r.ID == 1 && r.Release <= 1
 	}
 	err := context.DeadlineExceeded
 	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		if r.Reason != waited && r.Reason != "" && !r.Settling() {
-			progress(fmt.Sprintf("rollout %d: %s", r.ID, r.Reason))
+			progress(i18n.Textf("rollout %d: %s", r.ID, r.Reason))
 		}
 		waited = r.Reason
 		within, cancel := context.WithTimeout(ctx, pollEvery)
@@ -102,7 +100,7 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(strin
 	case err != nil:
 		return err
 	case r.ID != rolloutID:
-		return ErrReplaced
+		return release.ErrRolloutReplaced
 	case r.State == manager.RolloutDone, r.Settling():
 		return nil
 	case r.Refused:

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -95,8 +96,8 @@ func (f *Record) readSettings(dir, modelDir string, g *model.Graph) settings {
 }
 
 // planSettings compares the settings with those that were applied last. It returns a line for the changed ones.
-func (f *Record) planSettings(where platform.Provider, c *Plan, files releasePlan) []string {
-	now := f.readSettings(f.Source, files.dir, c.from.App.Graph)
+func (f *Record) planSettings(where platform.Provider, c *Plan, files release.Choice) []string {
+	now := f.readSettings(f.Source, files.Dir, c.from.App.Graph)
 	was, _ := jsonfile.Read[settings](f.settingsFile(), settingsFormat) // a damaged file is written again
 	if !files.Deployed && (was.Version == 0 || !slices.Equal(was.Keys, now.Keys)) {
 		c.settingsPlan.next = &now
@@ -104,8 +105,8 @@ func (f *Record) planSettings(where platform.Provider, c *Plan, files releasePla
 	if c.New {
 		return nil
 	}
-	if folder := files.kept.current().Folder; was.Version == 0 && folder != "" { // earlier managers stored none
-		was = f.readSettings(f.releasesDir(folder), f.releasesDir(folder), c.Before.Graph)
+	if dir := f.Releases().Dir(files.Kept.Current()); was.Version == 0 && dir != "" { // earlier managers stored none
+		was = f.readSettings(dir, dir, c.Before.Graph)
 	}
 	f.planLimits(c, was.Limits, now.Limits)
 	if files.Deployed || was.Version == 0 {

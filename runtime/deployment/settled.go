@@ -28,7 +28,7 @@ func (s *Running) Started(ctx context.Context) error {
 	if err := s.await(ctx, settled); err != nil {
 		return err
 	}
-	s.markStarted()
+	s.releases.Review()
 	return s.relabel(ctx)
 }
 
@@ -68,11 +68,11 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 	}
 }
 
-// awaitConfirmation gives agents a moment to answer, so that a release that has just settled is good when it is replaced.
-func (s *Running) awaitConfirmation(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+// awaitAgents waits until the agents are heard or had the time for that, so that a plan begins with the present states.
+func (s *Running) awaitAgents(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, manager.Returning+pollEvery)
 	defer cancel()
-	_ = s.manager.Wait(ctx, s.Name, func(app api.App) bool { // otherwise the release keeps its result
-		return !app.Barrier.Progresses() || app.Rollout.Open() || !app.All(lifecycle.DeployedStarted)
+	_ = s.manager.Wait(ctx, s.Name, func(a api.App) bool { // the caller notices the end of the manager
+		return !slices.ContainsFunc(a.Statuses, func(st manager.Status) bool { return st.Unknown })
 	})
 }

@@ -101,7 +101,7 @@ func TestApplicationIsRemovedAlone(t *testing.T) {
 		two.Send(bindOne)
 		two.Reach(lifecycle.DeployedStarted)
 		var progress wait.Log[string]
-		one.Must(one.RequestDown(t.Context(), progress.Add))
+		one.Must(one.RequestDown(t.Context(), func(r api.Report) { progress.Add(r.Text.String()) }))
 		want(t, strings.Join(progress.Since(0), "\n"),
 			`^two uses one and loses its variables One; when one runs again, bind it with roboconf bind two One$`)
 		two.Reach(lifecycle.Unresolved, "/vm/server")
@@ -114,7 +114,7 @@ func TestApplicationIsRemovedAlone(t *testing.T) {
 		again.succeed(forward, 2)
 		want(t, fmt.Sprint(two.Status().Instances[1].Advice), `\[roboconf bind two One\]`)
 		one.Close()
-		_, err := one.Host().Down(t.Context(), "two", one.Options.Log, func(string) {})
+		_, err := one.Host().Down(t.Context(), "two", one.Options.Log, func(api.Report) {})
 		wantIs(t, err, deployment.ErrShared)
 	})
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -37,7 +39,7 @@ func TestDownCancelsAHangingStart(t *testing.T) {
 // A stop recipe without progress is killed after the grace period, which is longer in an environment.
 func TestDownKillsAHangingStop(t *testing.T) {
 	t.Parallel()
-	for name, grace := range map[string]time.Duration{"lab": deployment.Grace, "environment": 5 * time.Minute} {
+	for name, grace := range map[string]time.Duration{"lab": removal.Grace, "environment": 5 * time.Minute} {
 		t.Run(name, func(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := shop(t, fixture.Files{stopScript: sh()})
@@ -78,7 +80,7 @@ func TestDownWithoutAManager(t *testing.T) {
 		s.Up()
 		s.Close()
 		var progress string
-		_, err := s.Host().Down(t.Context(), "shop", s.Options.Log, func(text string) { progress += text + "\n" })
+		_, err := s.Host().Down(t.Context(), "shop", s.Options.Log, func(r api.Report) { progress += r.Text.String() + "\n" })
 		s.Must(err)
 		want(t, progress, "no manager runs, so the machines are ended without their stop and undeploy recipes")
 		s.wantRemoved()
@@ -183,11 +185,11 @@ func TestNewEndOfAnEnvironment(t *testing.T) {
 		s.Up()
 		s.Close()
 		s.Options.Target = targetWith("expires", "1m", "expired", "remove")
-		p, err := deployment.Preview(t.Context(), s.Options, deployment.Wanted{})
+		p, err := deployment.Preview(t.Context(), s.Options, release.Wanted{})
 		s.Must(err)
 		wantError(t, p.Summary().Blocked(), "expired = remove would remove /vm now or within ten minutes")
 		s.Options.Target = targetWith("expires", "8h", "expired", "remove")
-		p, err = deployment.Preview(t.Context(), s.Options, deployment.Wanted{})
+		p, err = deployment.Preview(t.Context(), s.Options, release.Wanted{})
 		s.Must(err)
 		want(t, strings.Join(p.Notes, "\n"), "machines expire at .*; then their manager removes them")
 		s.Open()

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
@@ -193,7 +194,7 @@ func TestSwitchOfBrokers(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s, unchanged := switching(t)
 		var progress string
-		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(text string) { progress += text + "\n" }))
+		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(text i18n.Text) { progress += text.String() + "\n" }))
 		want(t, progress, "4 of 4 agents", "all agents use the broker rabbitmq")
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the embedded broker is not removed")
@@ -213,7 +214,7 @@ func TestSwitchToABrokerThatDoesNotWork(t *testing.T) {
 		s, unchanged := switching(t)
 		s.Memory.Starting = func(brokers.Choice) error { return errors.New("it is broken") }
 		for _, choice := range []brokers.Choice{brokers.RabbitMQ, "amqp://me:hunter2@away.invalid"} {
-			err := s.Brokers().Switch(t.Context(), choice, func(string) {})
+			err := s.Brokers().Switch(t.Context(), choice, func(i18n.Text) {})
 			wantError(t, err, "the deployment stays with embedded")
 			wantNot(t, fmt.Sprint(err), "hunter2")
 			s.wantBroker(brokers.Embedded)
@@ -228,12 +229,12 @@ func TestSwitchWaitsForAnAgent(t *testing.T) {
 		s, _ := switching(t)
 		s.Expect("/app1")
 		plug := s.Infra.Unplug("/app1")
-		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(string) {}))
+		s.Must(s.Brokers().Switch(t.Context(), brokers.RabbitMQ, func(i18n.Text) {}))
 		if b := s.Status().Broker; b.Kind != "embedded" || b.Next != "rabbitmq" {
 			t.Errorf("the status says %+v", b)
 		}
 		const busy = "agents are still going from"
-		wantError(t, s.Brokers().Switch(t.Context(), brokers.Container, func(string) {}), busy)
+		wantError(t, s.Brokers().Switch(t.Context(), brokers.Container, func(i18n.Text) {}), busy)
 		wantError(t, s.Inject("broker stop"), busy)
 		s.Close()
 		plug()

@@ -10,11 +10,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -32,7 +34,7 @@ func rolling(t *testing.T) story {
 }
 
 // begin applies a start script without a client that waits, and returns its release.
-func (s story) begin(w deployment.Wanted, script ...string) int {
+func (s story) begin(w release.Wanted, script ...string) int {
 	s.t.Helper()
 	s.Write(fixture.Files{startScript: sh(script...)})
 	number, err := s.StartRelease(s.t.Context(), w, func(deployment.Plan) error { return nil })
@@ -44,7 +46,7 @@ func (s story) begin(w deployment.Wanted, script ...string) int {
 func (s story) wantReleases(wanted string) {
 	s.t.Helper()
 	synctest.Wait()
-	list, err := s.Current().Releases(s.t.Context())
+	list, err := s.Releases().Describe(s.Present())
 	s.Must(err)
 	var words []string
 	for _, r := range list {
@@ -69,7 +71,7 @@ func TestReleaseBecomesGoodWithoutAClient(t *testing.T) {
 		s := rolling(t)
 		s.awaitRolloutOf(s.begin(forward, "echo second"))
 		s.wantReleases("1 good, 2 good")
-		list, _ := s.Current().Releases(t.Context())
+		list, _ := s.Releases().Describe(s.Present())
 		if r := list[1]; !r.Current || r.Changed != 1 || r.Changes[0] != startScript || list[0].Current {
 			t.Errorf("%+v", list)
 		}
@@ -120,14 +122,14 @@ func TestOldReleasesAreRemoved(t *testing.T) {
 	fixture.Run(t, func(t *testing.T) {
 		s := rolling(t)
 		s.awaitRolloutOf(s.begin(forward, "echo second"))
-		for n := range deployment.KeptReleases + 1 {
+		for n := range release.Kept + 1 {
 			s.Write(fixture.Files{startScript: sh(fmt.Sprint("exit ", n+1))})
 			wantIs(t, s.update(forward).err, api.ErrStuck)
 		}
 		synctest.Wait()
-		list, err := s.Current().Releases(t.Context())
+		list, err := s.Releases().Describe(s.Present())
 		folders, _ := os.ReadDir(s.releasesDir())
-		if err != nil || len(list) != deployment.KeptReleases+1 || list[0].Number != 2 || len(folders) != len(list)+1 {
+		if err != nil || len(list) != release.Kept+1 || list[0].Number != 2 || len(folders) != len(list)+1 {
 			t.Fatalf("%d folders for %+v: %v", len(folders), list, err)
 		}
 		s.succeed(back, 4)
@@ -164,7 +166,7 @@ func TestNewFilesReplaceTheOpenRollout(t *testing.T) {
 		second := s.begin(forward, "echo second")
 		s.Reach(lifecycle.Stopping, "/vm/server")
 		third := s.begin(forward, "echo third")
-		wantIs(t, s.AwaitRelease(t.Context(), second, func(string) {}), api.ErrReplaced)
+		wantIs(t, s.Releases().Await(t.Context(), second, func(i18n.Text) {}), api.ErrReplaced)
 		release()
 		s.awaitRolloutOf(third)
 		s.wantReleases("1 good, 2 replaced, 3 good")
@@ -180,7 +182,7 @@ func TestTheSameFilesContinueAPausedRollout(t *testing.T) {
 		s.Reach(lifecycle.Stopping, "/vm/server")
 		s.Send(manager.PauseRollout{})
 		release()
-		wantIs(t, s.AwaitRelease(deploymenttest.Context(t), second, func(string) {}), api.ErrStuck)
+		wantIs(t, s.Releases().Await(deploymenttest.Context(t), second, func(i18n.Text) {}), api.ErrStuck)
 		paused := s.Status().Rollout
 		want(t, s.succeed(forward, 4).lines, fmt.Sprint("this continues rollout ", paused.ID))
 		if now := s.Status().Rollout; now.ID != paused.ID || now.State != manager.RolloutDone {

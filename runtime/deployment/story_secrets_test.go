@@ -125,7 +125,7 @@ func TestGeneratedSecretReachesOnlyItsImporters(t *testing.T) {
 		want(t, password, `\A[A-Z2-7]{26}\z`)
 		s.wantPassword(password)
 		want(t, s.got("/shop/app", "Database_0_url"), `\Adb://user:`+password+`@host/data\z`)
-		all, err := s.Current().Generated()
+		all, err := s.Current().Generated().List(s.Name)
 		other := s.got("/db/blog", "password")
 		if wanted := []api.GeneratedSecret{
 			{Path: "/db/blog", Name: "password", Value: other}, {Path: "/db/shop", Name: "password", Value: password},
@@ -176,7 +176,7 @@ func TestGeneratedSecretStaysWithTheData(t *testing.T) {
 				s.Up()
 				password, record := s.got("/db/shop", "password"), s.Current()
 				s.Remove()
-				_, err := record.LeaveVolumes(t.Context(), tt.volumes)
+				_, err := record.Volumes().Leave(t.Context(), tt.volumes)
 				s.Must(err)
 				s.Up()
 				if same := s.got("/shop/app", "Database_0_password") == password; same != tt.stays {
@@ -357,7 +357,7 @@ func TestSimulatedRecipesNeedNoSecrets(t *testing.T) {
 		s := newSecretStory(t, storedDatabase+blogDatabase)
 		s.Options.Recipes = platform.Simulated
 		s.Up()
-		if all, err := s.Current().Generated(); err != nil || len(all) > 0 || strings.Contains(s.planLines(), "secret") {
+		if all, err := s.Current().Generated().List(s.Name); err != nil || len(all) > 0 || strings.Contains(s.planLines(), "secret") {
 			t.Errorf("generated %v: %v; the plan is %q", all, err, s.planLines())
 		}
 		s.Remove()

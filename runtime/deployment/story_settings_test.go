@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -179,9 +180,9 @@ func (d keyTrial) reacts(key string) bool {
 	var c deployment.Plan
 	var err error
 	if d.retargets() {
-		c, err = deployment.Preview(d.t.Context(), d.Options, deployment.Wanted{})
+		c, err = deployment.Preview(d.t.Context(), d.Options, release.Wanted{})
 	} else {
-		c, err = d.Propose(d.t.Context(), deployment.Wanted{})
+		c, err = d.Propose(d.t.Context(), release.Wanted{})
 	}
 	d.Must(err)
 	p := c.Summary()

@@ -11,11 +11,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/target/fake"
@@ -72,7 +74,7 @@ type outcome struct {
 	err      error
 }
 
-type updateOptions = deployment.Wanted
+type updateOptions = release.Wanted
 
 // update applies the files, and waits until everything is started or nothing happens any more.
 func (s story) update(o updateOptions) (out outcome) {
@@ -81,7 +83,7 @@ func (s story) update(o updateOptions) (out outcome) {
 		return nil
 	}
 	ctx := deploymenttest.Context(s.t)
-	out.err = s.Update(ctx, o, show, func(text string) { out.progress += text + "\n" })
+	out.err = s.Update(ctx, o, show, func(text i18n.Text) { out.progress += text.String() + "\n" })
 	if out.err == nil {
 		out.err = s.Started(ctx)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -358,14 +359,14 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 			s.Expect("/front/balancer")
 			s.Open()
 			start, update := s.Infra.Hold(lifecycle.Start, "/back/web"), s.Infra.Hold(lifecycle.Update, "/front/balancer")
-			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(string) {}))
+			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(i18n.Text) {}))
 			s.Reach(lifecycle.DeployedStarted, "/front/balancer")
 			start()
 			time.Sleep(c.after)
 			synctest.Wait()
 			update()
 			wantIs(t, s.Started(t.Context()), api.ErrStuck)
-			_, err := s.WayBack(t.Context(), 1, c.awaited)
+			_, err := s.Releases().Rollback(t.Context(), 1, c.awaited)
 			s.Must(err)
 			synctest.Wait()
 			s.wantReleases("1 failed")

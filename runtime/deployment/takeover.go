@@ -77,6 +77,7 @@ func (f Record) claimMachines(ctx context.Context) (found []manager.FoundMachine
 	}
 	terms, errs := make([]target.Term, len(all)), make([]error, len(all))
 	var work sync.WaitGroup
+	const workers = 8
 	slots := make(chan struct{}, workers)
 	for n, m := range all {
 		slots <- struct{}{}
@@ -116,7 +117,7 @@ func (s *Running) reportLink(key target.Key, problem error) {
 	}
 	err := s.changeRecord(func(r *Stored) { r.Superseded = true })
 	s.log.Warn("the manager ends", "instance", key.Scope, "reason", errors.Join(problem, err))
-	s.announce("this manager ends: " + target.ErrSuperseded.Error())
+	s.announce(i18n.Textf("this manager ends: %s", target.ErrSuperseded))
 	s.RequestLeave()
 }
 

@@ -3,16 +3,15 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -28,11 +27,11 @@ func (c Plan) Summary() api.Plan {
 		Lines: c.Lines(), Destroys: c.Diff.Destroys(),
 		Digest: c.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
 	}
-	p.Same, p.Behind, p.Phases = c.release.same, c.Diff.Outdated, len(c.Diff.Phases)
+	p.Same, p.Behind, p.Phases = c.release.Same, c.Diff.Outdated, len(c.Diff.Phases)
 	if conflict := c.Diff.Conflict; conflict != nil { // the server adds the cures that it has simulated
 		p.Conflict = &api.Conflict{Headline: conflict.Headline(), Reasons: conflict.Reasons}
 	}
-	if c.release.resumes { // its steps were confirmed when it began
+	if c.release.Resumes { // its steps were confirmed when it began
 		p.Rollout = &c.Before.Rollout
 	} else if p.Destroys > 0 {
 		p.Confirm = c.environment
@@ -69,40 +68,30 @@ func (c Plan) Summary() api.Plan {
 
 // Digest identifies the steps and the files. For an open rollout it is that of the plan that began it.
 func (c Plan) Digest() string {
-	if c.release.resumes {
-		return c.release.kept.current().Plan
+	if c.release.Resumes {
+		return c.release.Kept.Current().Plan
 	}
 	return c.Diff.Digest()
 }
 
-// Update is StartRelease, then AwaitRelease.
-func (s *Running) Update(ctx context.Context, w Wanted, agree func(Plan) error, progress func(string)) error {
+// Update is StartRelease, then release.Tracker.Await.
+func (s *Running) Update(ctx context.Context, w release.Wanted, agree func(Plan) error, progress func(i18n.Text)) error {
 	number, err := s.StartRelease(ctx, w, agree)
 	if err != nil || number == 0 {
 		return err
 	}
-	return s.AwaitRelease(ctx, number, progress)
+	return s.releases.Await(ctx, number, progress)
 }
 
 // StartRelease begins to bring the deployment to the wanted files. agree receives the plan first; its error ends the
 // update. It returns the number of the release as soon as the manager has stored its rollout; 0 if there is nothing to
 // do. An open rollout is replaced, or continued if it has the same files.
-func (s *Running) StartRelease(ctx context.Context, w Wanted, agree func(Plan) error) (number int, err error) {
-	ctx, cancel := s.untilEnd(ctx)
-	defer cancel()
-	if err := s.lockUpdates(ctx); err != nil {
-		return 0, err
-	}
-	defer s.unlockUpdates()
-	s.awaitConfirmation(ctx)
-	if _, err := s.review(false); err != nil {
-		return 0, err
-	}
-	return s.startRelease(ctx, w, agree)
+func (s *Running) StartRelease(ctx context.Context, w release.Wanted, agree func(Plan) error) (number int, err error) {
+	return s.releases.Start(ctx, func(ctx context.Context) (int, error) { return s.startRelease(ctx, w, agree) })
 }
 
 // startRelease is StartRelease for a caller that holds the lock.
-func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) error) (number int, err error) {
+func (s *Running) startRelease(ctx context.Context, w release.Wanted, agree func(Plan) error) (number int, err error) {
 	c, err := s.planFor(ctx, w)
 	if err == nil {
 		err = agree(c)
@@ -119,28 +108,28 @@ func (s *Running) startRelease(ctx context.Context, w Wanted, agree func(Plan) e
 	switch {
 	case err != nil:
 		return 0, err
-	case c.release.resumes:
+	case c.release.Resumes:
 		return s.resume(ctx, c)
-	case c.Doable() == 0 && (c.release.same || !c.Before.Rollout.Open() && w.undoes == 0):
+	case c.Doable() == 0 && (c.release.Same || !c.Before.Rollout.Open() && !w.Automatic()):
 		return s.applyNothing(ctx, c)
 	}
 	if err := s.upgradeAgents(ctx, c); err != nil {
 		return 0, err
 	}
 	w.OrBack = w.OrBack || !w.Back && s.returnsUnasked(c)
-	r, err := s.keepRelease(c, api.CallerOf(ctx).Name)
+	r, err := s.releases.Add(c.change(api.CallerOf(ctx).Name))
 	if err != nil {
 		return 0, err
 	}
 	steps := cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
-	what := "apply " + locale.Count(diag.English, steps, "%d step", "%d steps") + planOfAction + c.Digest()
+	what := "apply " + locale.Count(diag.English, steps, "%d step", "%d steps") + ", plan " + c.Digest()
 	if w.Release != 0 {
 		what = fmt.Sprintf("return to release %d: %s", w.Release, what)
 	} else if w.Back {
 		what = "return to the last good version: " + what
 	}
 	began := r.Applied
-	if c.release.same {
+	if c.release.Same {
 		began = time.Now()
 	}
 	return r.Number, s.recordAt(ctx, began, what, func() error {
@@ -157,7 +146,7 @@ func (s *Running) resume(ctx context.Context, c Plan) (number int, err error) {
 			return 0, err
 		}
 	}
-	return s.reopenRelease(c.release.OrBack)
+	return s.releases.Reopen(s.Present(), c.release.OrBack)
 }
 
 // applyNothing applies a plan without steps. With OrBack, the current release gets another chance to start.
@@ -173,37 +162,7 @@ func (s *Running) applyNothing(ctx context.Context, c Plan) (number int, err err
 	if err != nil || !c.release.OrBack {
 		return 0, err
 	}
-	return s.reopenRelease(true)
-}
-
-// AwaitRelease waits until the rollout of a release is done; 0 is the current one. It returns api.ErrStuck if that
-// cannot go on, and api.ErrReplaced after another release has begun. WayBack tells what follows from an error.
-func (s *Running) AwaitRelease(ctx context.Context, number int, progress func(string)) error {
-	ctx, cancel := s.untilEnd(ctx)
-	defer cancel()
-	for {
-		app := s.Present()
-		kept, err := s.keptReleases(app)
-		if err != nil {
-			return err
-		}
-		now := kept.current().Number
-		switch number = cmp.Or(number, now); {
-		case number > now || number < 0:
-			return kept.noRelease(number)
-		case number < now:
-			return api.ErrReplaced.Errorf("release %d was replaced by release %d", number, now)
-		case app.Rollout.ID == 0 || app.Rollout.Release != number: // a first deployment of an earlier release
-			return nil
-		}
-		err = s.Follow(ctx, app.Rollout.ID, progress)
-		if err == nil {
-			s.markStarted()
-		}
-		if !errors.Is(err, ErrReplaced) { // otherwise the next rollout may bring the same release
-			return err
-		}
-	}
+	return s.releases.Reopen(s.Present(), true)
 }
 
 // untilEnd returns a context that also ends with the application, so that a hanging recipe does not delay that.
@@ -211,7 +170,7 @@ func (s *Running) untilEnd(ctx context.Context) (context.Context, context.Cancel
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		select {
-		case <-s.downs:
+		case <-s.removal.Requested():
 		case <-s.leaves:
 		case <-ctx.Done():
 		}
@@ -220,43 +179,10 @@ func (s *Running) untilEnd(ctx context.Context) (context.Context, context.Cancel
 	return ctx, cancel
 }
 
-// lockUpdates waits until no other plan is being made or begun. Nothing holds the lock while a rollout runs.
-func (s *Running) lockUpdates(ctx context.Context) error {
-	select {
-	case s.updating <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (s *Running) unlockUpdates() { <-s.updating }
-
 // CheckNeeds returns an error if a plan needs secrets or trust that the user has not given.
 func (s *Running) CheckNeeds(c Plan) error {
 	if c.Empty() {
 		return nil
 	}
-	return cmp.Or(s.checkSecrets(c.secrets), s.checkTrust(c))
-}
-
-// checkSecrets returns an error with the secrets that must be stored before machines can be created.
-func (s *Running) checkSecrets(names []string) error {
-	var missing []string
-	for _, name := range names {
-		if s.opt.Secret == nil {
-			return i18n.Errorf("its machines need secrets, and there is no store of them")
-		}
-		if _, err := s.opt.Secret(name); errors.Is(err, secret.ErrNone) {
-			missing = append(missing, name)
-		} else if err != nil {
-			return err
-		}
-	}
-	if len(missing) > 0 {
-		const command = "\n  roboconf secret set "
-		return api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
-			"its machines need secrets that are not kept here; give them first:%s", command+strings.Join(missing, command))
-	}
-	return nil
+	return cmp.Or(s.secrets().Check(c.secrets), s.checkTrust(c))
 }

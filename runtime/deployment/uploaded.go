@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/sources"
@@ -43,7 +44,7 @@ func (s *Running) JoinUploaded(ctx context.Context, files string) error {
 	}
 	return s.Audit(ctx, "add the application "+name, func() error {
 		dir := s.path(uploadedFolder, strings.ToLower(rand.Text())) // so it inherits no trust from an earlier one
-		err := linkAll(files, dir)
+		err := release.LinkAll(files, dir)
 		if err == nil {
 			err = s.Join(dir)
 		}
@@ -89,7 +90,7 @@ func (f Record) Confine(u Upload, to string) error {
 		own, _ := environment.Open(f.Source, f.Environment) // the record has the targets if their files are gone
 		kept = append(kept, own.Files()...)
 	}
-	err := linkAll(u.Dir, to)
+	err := release.LinkAll(u.Dir, to)
 	for _, name := range kept {
 		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), filepath.Join(f.Source, name)))
 	}
@@ -163,8 +164,8 @@ func (f Record) changedKeys(targets map[string]string, relocated bool) []string 
 // checkSame refuses an upload that has another content in one of some files or folders. It need not have them.
 func (f Record) checkSame(u Upload, names ...string) error {
 	content := func(name string) string {
-		text, _ := os.ReadFile(name)   // it may be a folder, or missing
-		digest, _ := filesDigest(name) // it may be a file
+		text, _ := os.ReadFile(name)           // it may be a folder, or missing
+		digest, _ := release.FilesDigest(name) // it may be a file
 		return string(text) + digest
 	}
 	for _, name := range names {

@@ -118,11 +118,15 @@ func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 // Trust stores that the user allows uses of this host, as far as a plan has them.
 func (s *Running) Trust(c Plan, allowed []trust.Use) error {
 	uses := slices.DeleteFunc(slices.Clone(c.Uses), func(u trust.Use) bool { return !slices.Contains(allowed, u) })
-	elsewhere, err := s.allowedSecrets() // a deployment in another environment may need them for its next machine
-	if err != nil {
-		return err
+	if t, err := template.Read(s.Source); err == nil { // otherwise the plan is that of other files
+		// A deployment in another environment may need them for its next machine.
+		elsewhere, err := s.secrets().Allowed(secretUsesAnywhere(t, s.Source))
+		if err != nil {
+			return err
+		}
+		uses = append(uses, elsewhere...)
 	}
-	return s.opt.Trust.Allow(s.Source, append(uses, elsewhere...), time.Now())
+	return s.opt.Trust.Allow(s.Source, uses, time.Now())
 }
 
 // Untrusted returns the uses of this host that the user has not allowed.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -214,7 +215,7 @@ func TestModelRunsNothingHere(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, _ := up(t, o)
-	if err := s.Down(soon(t), time.Minute, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Minute, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 	if text, err := os.ReadFile(proof); err == nil {

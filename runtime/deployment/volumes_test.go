@@ -10,8 +10,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/barrier"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -71,7 +74,7 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	o.Target["/vm ec2.use-block-storage"] = "data"
 	s, err := Open(soon(t), o)
 	if err == nil {
-		err = s.Update(soon(t), Wanted{}, func(Plan) error { return nil }, func(string) {})
+		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(i18n.Text) {})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +104,7 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	if st := s.Status().Instances[0]; st.State != lifecycle.Deploying || len(c.made.Since(0)) != 1 {
 		t.Errorf("the machine is %+v; %d were made", st, len(c.made.Since(0)))
 	}
-	if err := s.Down(soon(t), time.Second, func(string) {}); err != nil {
+	if err := s.Down(soon(t), time.Second, func(api.Report) {}); err != nil {
 		t.Error(err)
 	}
 }

@@ -39,9 +39,9 @@ func (f Record) explain(app managerd.App, path string) (api.Explanation, error) 
 	}
 	present := explain.At(time.Now(), app.Graph, app.Statuses)
 	e := api.Explanation{Instance: f.instance(present, now), Reasons: []string{}, Advice: []string{}}
-	kept, _ := f.keptReleases(app) // plans report a damaged index
-	runs, _ := kept.find(kept.runBy(now))
-	if e.Release = runs.Name(); now.Unknown {
+	kept, _ := f.Releases().List(app) // plans report a damaged index
+	e.Release = kept.RunBy(now).Name()
+	if now.Unknown {
 		e.Reasons = []string{path + " was " + now.State.Word() + " when its agent was last heard"}
 		return e, nil
 	}

@@ -16,7 +16,7 @@ import (
 // releases shows the open rollout, then the releases, the newest first.
 func (p presenter) releases() ([]api.Section, error) {
 	app := p.Present()
-	list, err := p.Current().ReleasesOf(app)
+	list, err := p.Current().Releases().Describe(app)
 	open, kept := api.Section{Note: p.Say("No rollout is open.")}, api.Section{Title: p.Say("Releases")}
 	if app.Rollout.HasSteps() {
 		open = api.Section{Cards: []api.Card{p.rollout(app.Rollout)}}

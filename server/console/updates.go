@@ -66,7 +66,7 @@ func (v Views) awaitChange(ctx context.Context, version uint64) bool {
 	defer cancel()
 	select {
 	case <-time.After(mergeInterval):
-	case <-v.Removed():
+	case <-v.Removal().Finished():
 		return false
 	case <-ctx.Done():
 		return false

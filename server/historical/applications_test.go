@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -68,7 +68,7 @@ func TestLifeOfAnApplication(t *testing.T) { // RA-7, RA-22
 		s.restart()
 		s.ok("GET /applications?name=Ete 1", "["+form+`,"info":"ok"}]`)
 		s.ok("POST /app/Ete 1/description\n", "")
-		if plan, err := s.Propose(s.t.Context(), deployment.Wanted{}); err != nil || !plan.Empty() {
+		if plan, err := s.Propose(s.t.Context(), release.Wanted{}); err != nil || !plan.Empty() {
 			s.t.Errorf("its plan: %v, %v", plan.Summary().Lines, err)
 		}
 		s.ok("POST /app/Ete 1/description\n\"new\"", "")
@@ -83,7 +83,7 @@ func TestLifeOfAnApplication(t *testing.T) { // RA-7, RA-22
 		s.ok("GET /applications?name=Ete 1", "[]")
 		s.ok("GET /targets", `[{"id":"here-VM","name":"machines of this host","handler":"fake"}]`)
 		s.ok(create("Ete 1", "web"), "{…}")
-		s.Must(s.app("first").RequestDown(s.t.Context(), func(string) {}))
+		s.Must(s.app("first").RequestDown(s.t.Context(), func(api.Report) {}))
 		s.ok("GET /applications/templates", `[{"name":"web",…"apps":["Ete 1"],"tags":[]}]`)
 		s.fails(403, "DELETE /applications/Ete 1", "its last application")
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
@@ -86,7 +87,7 @@ func Sweep(t testing.TB, root, logs string) {
 	defer cancel()
 	left, _ := Host(root).List() // what cannot be read was not made by the test
 	for _, f := range left {
-		if _, err := Host(root).Down(ctx, f.Reference(), slog.New(slog.DiscardHandler), func(string) {}); err != nil {
+		if _, err := Host(root).Down(ctx, f.Reference(), slog.New(slog.DiscardHandler), func(api.Report) {}); err != nil {
 			t.Error(err)
 		}
 	}

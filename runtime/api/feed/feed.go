@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -57,6 +58,8 @@ type Event struct {
 	// Command is the command that has ended, and Origin says who ran it: user, rule, schedule or command.
 	Command string `json:"command,omitempty"`
 	Origin  string `json:"origin,omitempty"`
+	// Unclean is for the Progress of a removal, see api.Report. It does not leave the process.
+	Unclean i18n.Text `json:"-"`
 }
 
 func (e *Event) instance() bool { return e.Path != "" }

@@ -57,7 +57,7 @@ type Spec struct {
 	Address  string      // that machines know; "" at the first start
 	Here     netip.Addr  // where it listens at the first start
 	Manager  bus.Account // the user of the manager
-	Progress func(string)
+	Progress func(i18n.Text)
 	Log      *slog.Logger
 }
 

@@ -21,8 +21,8 @@ type Config struct {
 	Choice   Choice            // of the user; "" for the stored one
 	Save     func(State) error // stores the state before it is used
 	Secret   func(name string) (string, error)
-	Progress func(string) // receives the progress of a start
-	Announce func(string) // publishes a text as an event of the manager
+	Progress func(i18n.Text) // receives the progress of a start
+	Announce func(i18n.Text) // publishes a text as an event of the manager
 	Log      *slog.Logger
 }
 
@@ -89,7 +89,7 @@ func (s *Set) place() error {
 		return i18n.Errorf("start the broker %s: the machines that know it do not reach it: %s; "+
 			"use the engine that they were made with, or roboconf down first", s.state.Broker, apart)
 	}
-	s.cfg.Progress("the broker runs in a container beside the machines: " + apart)
+	s.cfg.Progress(i18n.Textf("the broker runs in a container beside the machines: %s", apart))
 	return s.change(func(st *State) { st.Broker = fit })
 }
 
@@ -244,7 +244,7 @@ func (s *Set) restart(b *broker, ended *Process) error {
 	}
 	err := b.restart(ctx)
 	if err != nil {
-		s.cfg.Announce("the broker cannot be started again: " + err.Error())
+		s.cfg.Announce(i18n.Textf("the broker cannot be started again: %s", err))
 	}
 	return err
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -46,7 +45,7 @@ func (s *Set) Resume(ctx context.Context) error {
 
 // Switch switches to another broker while machines and recipes keep running (MS-90). The old one ends when the last
 // agent has switched, which may be after the return, or in a later process. After an error, the old one stays in use.
-func (s *Set) Switch(ctx context.Context, choice Choice, progress func(string)) error {
+func (s *Set) Switch(ctx context.Context, choice Choice, progress func(i18n.Text)) error {
 	if err := choice.Check(); err != nil {
 		return api.ErrBadRequest.Errorf("%w", err)
 	}
@@ -165,7 +164,7 @@ func (s *Set) finish(ctx context.Context, next *broker) error {
 	if err := errors.Join(old.close(ctx), s.cfg.Drivers.remove(ctx, s.cfg.Deployment, old.kind)); err != nil {
 		s.cfg.Log.Warn("end the old broker", "error", err)
 	}
-	s.cfg.Announce(fmt.Sprintf("all agents use the broker %s; %s is not needed any more", next.kind, old.kind))
+	s.cfg.Announce(i18n.Textf("all agents use the broker %s; %s is not needed any more", next.kind, old.kind))
 	return s.change(func(st *State) { *st = State{Broker: next.kind, Address: next.address()} })
 }
 
@@ -181,14 +180,14 @@ func (s *Set) abandon(ctx context.Context) error {
 }
 
 // forward passes the announced texts to progress while do runs.
-func (s *Set) forward(progress func(string), do func() error) error {
+func (s *Set) forward(progress func(i18n.Text), do func() error) error {
 	sub := s.manager.Feed().Subscribe(0, 0)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		for e := range sub.Events {
 			if e.What == feed.Said && e.Path == "" && e.Machine == "" {
-				progress(e.Text)
+				progress(i18n.Pending(e.Text))
 			}
 		}
 	}()

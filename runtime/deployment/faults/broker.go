@@ -68,7 +68,7 @@ func (s *Injector) startLater(away time.Duration) {
 			return
 		}
 		if err := s.startBroker(context.WithoutCancel(ctx)); err != nil {
-			s.o.Tell("the broker does not come back: " + err.Error())
+			s.o.Tell(i18n.Textf("the broker does not come back: %s", err))
 		}
 	})
 }

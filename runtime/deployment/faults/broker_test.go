@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
 )
 
@@ -31,7 +32,10 @@ func (h *host) saboteur() *Injector {
 		}
 	}
 	h.began, h.runs = time.Now(), true
-	s, _ := Open(Options{StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), Tell: func(string) {}, Machines: func() ([]Machine, error) { return nil, nil }})
+	s, _ := Open(Options{
+		StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), Tell: func(i18n.Text) {},
+		Machines: func() ([]Machine, error) { return nil, nil },
+	})
 	return s
 }
 

@@ -31,7 +31,7 @@ type Options struct {
 	// StopBroker ends the broker of the deployment, which keeps its data; an error says why it cannot. StartBroker starts it again.
 	StopBroker, StartBroker func(ctx context.Context) error
 	// Tell receives texts about faults that begin or end.
-	Tell func(string)
+	Tell func(i18n.Text)
 }
 
 // Machine is an existing machine with its handler.
@@ -98,7 +98,7 @@ func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 	if err := s.do(ctx, app, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
-	s.o.Tell("fault: " + f.Fault())
+	s.o.Tell(i18n.Textf("fault: %s", f.Fault()))
 	if err := s.restoreBroker(ctx, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/bustest/local"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -67,7 +68,7 @@ func TestDeploymentOnANewPlatform(t *testing.T) {
 		if err != nil || out.String() != "/back [true]\n" {
 			t.Errorf("the shell printed %q: %v", out.String(), err)
 		}
-		if err := s.Down(ctx, time.Minute, func(string) {}); err != nil || len(machines.Left()) > 0 {
+		if err := s.Down(ctx, time.Minute, func(api.Report) {}); err != nil || len(machines.Left()) > 0 {
 			t.Errorf("%q are left: %v", machines.Left(), err)
 		}
 	})

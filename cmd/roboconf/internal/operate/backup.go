@@ -252,7 +252,7 @@ func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines b
 	ask := c.Confirm
 	for c.Confirm = nil; ; {
 		q := api.RestoreRequest{Body: api.Body{Content: b.open()}, WithoutMachines: withoutMachines}
-		err := client.Stream(ctx, &c, api.PostRestore, q, func(text string) error { progress(text); return nil })
+		err := client.Stream(ctx, &c, api.PostRestore, q, func(r api.Report) error { progress(r.Text.String()); return nil })
 		if !errors.Is(err, api.ErrConfirm) {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -28,7 +28,7 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Short: "List the releases of a deployment",
 		Long: "Lists the releases, the oldest first. Each up, push or back that applies other files makes one.\n" +
 			fmt.Sprintf("The last %d are kept, the last good one, and those that instances still run.\n",
-				deployment.KeptReleases) +
+				release.Kept) +
 			"roboconf back --release N returns to one. roboconf logs --actions shows everything that users did.\n" +
 			"\n" +
 			"Results: good (every instance ran it), applied (some instances kept older files), failed, aborted,\n" +

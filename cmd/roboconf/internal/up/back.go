@@ -9,12 +9,12 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 )
 
 // BackCommand returns roboconf back.
 func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	o := options{host: h, until: "started", beat: time.Second, grace: deployment.Grace, format: "text", back: true, restart: true}
+	o := options{host: h, until: "started", beat: time.Second, grace: removal.Grace, format: "text", back: true, restart: true}
 	yes := false
 	cmd := &cobra.Command{
 		Use:   "back [DIR|NAME]",

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
-	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 )
 
 // PlanCommand returns roboconf plan.
@@ -37,7 +37,7 @@ func DiffCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // planning completes a command that shows the plan of a push.
 func planning(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
-	o.plan, o.beat, o.grace = true, time.Second, deployment.Grace
+	o.plan, o.beat, o.grace = true, time.Second, removal.Grace
 	to := ""
 	cmd.Args = cobra.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, appdir.Of(args), to, false) }

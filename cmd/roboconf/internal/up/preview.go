@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -30,7 +31,9 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	out.faults = o.faults
 	far := remote.Options{Progress: out.say, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
-		func(g *server.Gateway) { g.Options.Progress, g.Folder = out.say, true })
+		func(g *server.Gateway) {
+			g.Options.Progress, g.Folder = func(text i18n.Text) { out.say(text.String()) }, true
+		})
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
@@ -21,7 +22,7 @@ const faultsHelp = "also show what to check if the network, an agent or the mana
 
 // PushCommand returns roboconf push.
 func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
-	o := options{host: h, until: "started", beat: time.Second, grace: deployment.Grace, format: "text"}
+	o := options{host: h, until: "started", beat: time.Second, grace: removal.Grace, format: "text"}
 	to, yes := "", false
 	cmd := &cobra.Command{
 		Use:   "push [DIR] --to ENVIRONMENT",

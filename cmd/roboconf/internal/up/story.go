@@ -8,9 +8,11 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/server"
 	"github.com/roboconf/workbench/simulator/player"
@@ -30,7 +32,7 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	if err != nil {
 		return err
 	}
-	here, err := g.Open(ctx, o.manager, out.say)
+	here, err := g.Open(ctx, o.manager, func(text i18n.Text) { out.say(text.String()) })
 	if err != nil {
 		return err
 	}
@@ -57,10 +59,10 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
 	} else {
 		out.say("undeploying " + here.Name)
-		if err = here.Down(context.WithoutCancel(ctx), deployment.UndeployTimeout, out.say); err == nil {
+		if err = here.Down(context.WithoutCancel(ctx), removal.LabTimeout, func(r api.Report) { out.say(r.Text.String()) }); err == nil {
 			out.say(here.Name + " is undeployed and its machines are removed")
 			var removal api.Removal
-			removal.KeptVolumes, err = here.Current().LeaveVolumes(context.WithoutCancel(ctx), false)
+			removal.KeptVolumes, err = here.Current().Volumes().Leave(context.WithoutCancel(ctx), false)
 			display.SayVolumes(out.s, out.of, removal)
 		}
 	}

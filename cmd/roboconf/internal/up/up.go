@@ -21,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
+	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -135,7 +136,7 @@ func (o *options) flags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")
 	cli.DurationFlag(cmd, &o.beat, "beat", time.Second, "interval between two heartbeats of an agent")
-	cli.DurationFlag(cmd, &o.grace, "grace", deployment.Grace, "when undeploying, kill recipes that made no progress "+
+	cli.DurationFlag(cmd, &o.grace, "grace", removal.Grace, "when undeploying, kill recipes that made no progress "+
 		"for this long")
 	cli.CompleteWords(cmd, "broker", string(brokers.Embedded), string(brokers.Sidecar), string(brokers.RabbitMQ),
 		string(brokers.Container), "amqp://", "amqps://")

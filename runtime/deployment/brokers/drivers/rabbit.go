@@ -56,7 +56,12 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 		at = netip.AddrPortFrom(s.Here, 0) // any port
 	}
 	server, err := engine.RunRabbit(ctx, docker.RabbitOptions{
-		Deployment: s.Domain, User: s.Manager.Name, Password: s.Manager.Password, Bind: at, Progress: s.Progress,
+		Deployment: s.Domain, User: s.Manager.Name, Password: s.Manager.Password, Bind: at,
+		Progress: func(text string) {
+			if s.Progress != nil {
+				s.Progress(i18n.Pending(text))
+			}
+		},
 	})
 	if err != nil {
 		_ = engine.Close() // the first error matters

@@ -37,7 +37,14 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 		return nil, err
 	}
 	program := slices.Concat(d.command, sidecar.ServeArgs(docker.SidecarDir))
-	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{Deployment: s.Domain, Program: program, Progress: s.Progress})
+	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{
+		Deployment: s.Domain, Program: program,
+		Progress: func(text string) {
+			if s.Progress != nil {
+				s.Progress(i18n.Pending(text))
+			}
+		},
+	})
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())
 	}

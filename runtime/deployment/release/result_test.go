@@ -1,4 +1,4 @@
-package deployment
+package release
 
 import (
 	"testing"
@@ -31,6 +31,16 @@ func TestNewImageThatStaysDownFailsItsRelease(t *testing.T) {
 		}
 		if got := relapse(app); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOrBackEndsAtThePointOfNoReturn(t *testing.T) {
+	failed := Release{Release: api.Release{Number: 2, Result: api.ReleaseFailed}, OrBack: true}
+	for noReturn, back := range map[string]bool{"": true, "a job has run": false} {
+		app := api.App{Rollout: manager.RolloutStatus{Release: 2, State: manager.RolloutPaused, NoReturn: noReturn}}
+		if failed.wantsBack(app) != back {
+			t.Errorf("%q: the way back is not %t", noReturn, back)
 		}
 	}
 }

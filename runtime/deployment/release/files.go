@@ -1,8 +1,10 @@
-package deployment
+package release
 
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -13,19 +15,21 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
-	"github.com/roboconf/workbench/runtime/managerd/preferences"
-	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// linkAll makes a copy of a folder whose files never change. Where the file system can, it shares their content
+// LinkAll makes a copy of a folder whose files never change. Where the file system can, it shares their content
 // with the original.
-func linkAll(from, to string) error {
+func LinkAll(from, to string) error {
 	return filepath.WalkDir(from, func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -76,8 +80,8 @@ func walkDigests(dir string, take func(name string, digest []byte)) error {
 	})
 }
 
-// filesDigest returns the digest of the names and contents of all files in a folder.
-func filesDigest(dir string) (string, error) {
+// FilesDigest returns the digest of the names and contents of all files in a folder.
+func FilesDigest(dir string) (string, error) {
 	sum := sha256.New()
 	if err := walkDigests(dir, func(name string, own []byte) { fmt.Fprintf(sum, "%q %x\n", name, own) }); err != nil {
 		return "", err
@@ -110,4 +114,25 @@ func contentOf(t *template.Template) string {
 		text = fmt.Appendf(text, " %q %q", target.Component, target.Text)
 	}
 	return fmt.Sprintf("%x", sha256.Sum256(text))
+}
+
+// keepLock stores the build of a template with the files of its release, so that a return to it builds nothing.
+func keepLock(t *template.Template, dir string) error {
+	if t.Lock.Format == 0 {
+		return nil
+	}
+	file := filepath.Join(dir, template.LockFile)
+	text, err := json.Marshal(t.Lock)
+	if err = errors.Join(err, os.MkdirAll(filepath.Dir(file), 0o700)); err != nil {
+		return err
+	}
+	return writePrivate(file, text)
+}
+
+// writePrivate writes a file that only this user can read.
+func writePrivate(file string, text []byte) error {
+	if err := atomicfile.Write(file, text, 0o600); err != nil {
+		return i18n.Errorf("write %s: %w", file, err)
+	}
+	return nil
 }

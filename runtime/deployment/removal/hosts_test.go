@@ -1,4 +1,4 @@
-package deployment
+package removal
 
 import (
 	"errors"
@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -25,7 +26,8 @@ func TestSilentHostsAtDown(t *testing.T) {
 		"nothing is known":   {nil, false, nil, "", "b:22 may have a machine"},
 	} {
 		notes, err := judgeSilentHosts(silent, tt.served, tt.known, tt.lost)
-		if !strings.Contains(strings.Join(notes, "\n"), tt.note) || (err != nil) != (tt.wrong != "") || !strings.Contains(fmt.Sprint(err), tt.wrong) {
+		if !strings.Contains(strings.Join(i18n.Strings(notes), "\n"), tt.note) || (err != nil) != (tt.wrong != "") ||
+			!strings.Contains(fmt.Sprint(err), tt.wrong) {
 			t.Errorf("%s: %q, %v", name, notes, err)
 		}
 	}

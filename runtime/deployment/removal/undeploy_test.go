@@ -1,12 +1,12 @@
-package deployment
+package removal
 
 import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/managerd"
 )
 
 // A silent stop recipe is not killed after seconds in an environment, unless its agent is gone.
@@ -44,7 +44,7 @@ func TestUndeploymentWaitsForChildren(t *testing.T) {
 		{"/silent/tomcat/app", lifecycle.Undeploying, false},
 	} {
 		st := manager.Status{Path: c.path, State: c.state}
-		if got := undeployPending(managerd.App{}, []string{"/vm/tomcat"}, st); got != c.pending {
+		if got := undeployPending(api.App{}, []string{"/vm/tomcat"}, st); got != c.pending {
 			t.Errorf("%s is %s: pending is %v", c.path, c.state, got)
 		}
 	}

@@ -1,0 +1,104 @@
+package release
+
+import (
+	"github.com/roboconf/workbench/runtime/managerd/template"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Wanted says which files a deployment should get, and how. The zero value stands for the files of the user.
+type Wanted struct {
+	Back    bool // the files of the last good release before the current one
+	Release int  // with Back: the files of this release instead
+	Restart bool // upgrade all outdated instances in place, also without a rollout file
+	AtOnce  bool // stop all that changes, then upgrade it; see plan.Want
+	Live    bool // a saved file causes it; see plan.Want
+	OrBack  bool // return to the last good release if this one fails
+	// Foreign means that the files are an upload, and do not replace the folder of the application.
+	Foreign bool
+	// Deployed takes the files of the current release if those were foreign, for a client that cannot see the folder.
+	Deployed bool
+
+	undoes int // see Release
+}
+
+// Choice says how the files of a plan relate to the releases.
+type Choice struct {
+	Wanted
+	Kept    List
+	Target  *Release // that it returns to; nil for the files of the user
+	Dir     string
+	Content string // see contentOf
+	Same    bool   // the current release has these files
+	Resumes bool   // the open rollout does all that the plan would do
+}
+
+// Choose finds the wanted files; source has those of the user.
+// It returns api.ErrNoVersion or api.ErrNoRelease if there is nothing to return to.
+func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
+	kept, err := s.List(app)
+	p := Choice{Wanted: w, Kept: kept, Dir: source}
+	now := kept.Current()
+	if p.Deployed = w.Deployed && now.Foreign && !w.Back; p.Deployed {
+		p.Dir, p.Foreign = s.path(now.Folder), true
+	}
+	if err != nil || !w.Back {
+		return p, err
+	}
+	target, there := kept.formerGood()
+	if w.Release != 0 {
+		if target, there = kept.find(w.Release); !there {
+			return p, kept.noRelease(w.Release)
+		}
+	} else if !there || target.sameFiles(now) && (now.Result == api.ReleaseGood || now.runsIn(app)) {
+		return p, api.ErrNoVersion
+	}
+	p.Target, p.Dir, p.Foreign = &target, s.path(target.Folder), target.Foreign || now.Foreign
+	return p, nil
+}
+
+// Compare completes the plan with the files that were read.
+func (p *Choice) Compare(t *template.Template, app api.App) {
+	now, rollout := p.Kept.Current(), app.Rollout
+	p.Content = contentOf(t)
+	p.Same = p.Content == now.Content || p.Target != nil && p.Target.sameFiles(now)
+	if !p.Same || !rollout.Open() || rollout.Release != now.Number {
+		return
+	}
+	// A stalled rollout gets a new plan, which also starts what it waits for.
+	p.Resumes = rollout.State != manager.RolloutStalled && !rollout.Settling() &&
+		(now.Restart || !p.Restart) && (now.AtOnce || !p.AtOnce)
+	p.Restart, p.AtOnce = p.Restart || now.Restart, p.AtOnce || now.AtOnce
+}
+
+// RolloutNote returns the line of a plan that says what becomes of an open rollout; "" for nothing.
+func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) i18n.Text {
+	switch {
+	case p.Resumes && r.State == manager.RolloutPaused:
+		return i18n.Textf("this continues rollout %d, which has these files and is paused", r.ID)
+	case p.Resumes:
+		return i18n.Textf("this follows rollout %d, which has these files and is running", r.ID)
+	case r.Open() && r.NoReturn != "" && !empty:
+		return i18n.Textf("! this replaces rollout %d past its point of no return, and cannot be aborted either", r.ID)
+	case r.HasSteps() && (!p.Same || !empty):
+		return i18n.Textf("this replaces rollout %d, which is %s", r.ID, r.State)
+	}
+	return ""
+}
+
+// ForeignNote returns the line of a plan that says that the folder of the application may be out of date; "" if not.
+func (p Choice) ForeignNote() i18n.Text {
+	switch now := p.Kept.Current(); {
+	case p.Deployed:
+		return i18n.Textf("this plan has the files of release %d, which %s has sent", now.Number, now.By)
+	case now.Foreign && !p.Foreign && !p.Same:
+		return i18n.Textf("! %s has sent release %d from another folder; "+
+			"this undoes its changes unless your files have them", now.By, now.Number)
+	}
+	return ""
+}
+
+// Automatic reports whether a Tracker wants the files, to leave a release that failed or was aborted.
+func (w Wanted) Automatic() bool { return w.undoes != 0 }

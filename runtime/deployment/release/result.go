@@ -1,0 +1,107 @@
+package release
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/barrier"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// onRequest is the reason of a rollout that a user has aborted.
+const onRequest = "on request"
+
+// runsIn reports whether every instance runs the release.
+func (r Release) runsIn(app api.App) bool {
+	behind := func(st manager.Status) bool { return outdated(st) || r.unproven(st) }
+	return !app.Rollout.Open() && !r.abortedIn(app) && settled(app) && !slices.ContainsFunc(app.Statuses, behind)
+}
+
+func (r Release) abortedIn(app api.App) bool {
+	return app.Rollout.Release == r.Number && app.Rollout.State == manager.RolloutAborted
+}
+
+// probation is how long a failure is put down to the last release.
+const probation = time.Minute
+
+// failureIn describes why an application has not settled.
+func failureIn(app api.App) string {
+	if st, _ := app.Status(app.Barrier.Path); st.UpdateFailed() {
+		return "the update of " + st.Path + " failed: " + st.Failure.Message
+	}
+	return api.ErrStuck.Error()
+}
+
+// relapse describes a service that keeps crashing right after the last rollout, or an image that the rollout has
+// deployed and that stays down; "" for none.
+func relapse(app api.App) string {
+	const crashes = 3
+	for _, st := range app.Statuses {
+		f := st.Failure
+		if f == nil || f.Operation != lifecycle.Crashed || !f.Time.After(app.Rollout.Began) || f.Time.Sub(app.Rollout.Ended) >= probation {
+			continue
+		}
+		if st.Crashes >= crashes {
+			return fmt.Sprintf("%s crashed %d times: %s", st.Path, st.Crashes, f.Message)
+		}
+		machine, _ := app.Status(model.Parent(st.Path))
+		if app.Graph != nil && app.Graph.Policy(st.Component).Image && f.Next.IsZero() && machine.Since.After(app.Rollout.Began) {
+			return st.Path + " crashed: " + f.Message
+		}
+	}
+	return ""
+}
+
+// resultIn returns the result that the current release has now. stuck means that no more instances will start.
+func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason string) {
+	rollout := app.Rollout
+	switch own := rollout.Release == r.Number; {
+	case r.Number == 0 || r.Relapsed:
+	case r.Result == api.ReleaseGood:
+		if why := relapse(app); own && why != "" {
+			return api.ReleaseFailed, why
+		}
+	case r.abortedIn(app) && rollout.Back && rollout.Reason != onRequest: // by a gate
+		return api.ReleaseAborted, rollout.Reason
+	case r.abortedIn(app):
+		return api.ReleaseAborted, r.Reason
+	case own && rollout.Open() && (rollout.Failed || rollout.Back || rollout.State == manager.RolloutStalled):
+		if r.Result != api.ReleaseFailed { // the reason of a stalled rollout may change all the time
+			return api.ReleaseFailed, rollout.Reason
+		}
+	case rollout.Open():
+		return api.ReleasePending, ""
+	case r.runsIn(app):
+		return api.ReleaseGood, ""
+	case settled(app):
+		return api.ReleaseApplied, ""
+	case stuck && r.Result == api.ReleasePending:
+		return api.ReleaseFailed, failureIn(app)
+	}
+	return r.Result, r.Reason
+}
+
+// Outcome says why a release is left.
+func (r Release) Outcome() i18n.Text {
+	switch {
+	case r.Result != api.ReleaseAborted:
+		return i18n.Textf("release %d failed: %s", r.Number, r.Reason)
+	case r.Reason == "":
+		return i18n.Textf("release %d was aborted", r.Number)
+	}
+	return i18n.Textf("release %d was aborted: %s", r.Number, r.Reason)
+}
+
+// wantsBack reports whether the deployment has to leave the current release.
+func (r Release) wantsBack(app api.App) bool {
+	asked := app.Rollout.Back && app.Rollout.Release == r.Number && r.Result != api.ReleaseGood
+	noReturn := app.Rollout.NoReturn != "" && app.Rollout.Release == r.Number
+	return asked || r.OrBack && r.Result == api.ReleaseFailed && !noReturn
+}
+
+func settled(app api.App) bool { return app.Barrier.State == barrier.Settled }

@@ -1,0 +1,247 @@
+package release
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/managerd/template"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/plan"
+)
+
+// Store has the releases of one application: a folder with the files of each, and an index.
+//
+// Invariants:
+//   - A release is stored in this order: files, index, rollout. Readers skip a last release whose rollout the manager
+//     does not have, so a crash at any point leaves the release complete or absent.
+//   - The index changes on disk before it changes in memory. Files are deleted only once it does not list them.
+//   - A List that was returned never changes, so readers do not wait for a plan.
+//   - There is one writer at a time. In a manager, that is the holder of Tracker.Lock.
+type Store struct {
+	config Config
+
+	mu   sync.Mutex // guards the next two
+	list List
+	read bool
+}
+
+// Config says where the releases of an application are.
+type Config struct {
+	App string // its name, for errors
+	Dir string
+	// Actions is the log of what users did, and Read reads the files in a folder. They describe the releases of
+	// versions that kept no index.
+	Actions string
+	Read    func(dir string) (*template.Template, error)
+}
+
+// index is the content of indexFile.
+type index struct {
+	Format   int  `json:"format"`
+	Releases List `json:"releases"`
+}
+
+// NewStore returns a store that reads its index once, at the first use.
+func NewStore(c Config) *Store { return &Store{config: c} }
+
+func (s *Store) path(name string) string { return filepath.Join(s.config.Dir, name) }
+
+// Dir returns the folder with the files of a release; "" for the zero value.
+func (s *Store) Dir(r Release) string {
+	if r.Folder == "" {
+		return ""
+	}
+	return s.path(r.Folder)
+}
+
+func (s *Store) readIndex() (List, error) {
+	file := s.path(indexFile)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s.unnumbered(), nil
+	}
+	var stored index
+	if err == nil {
+		err = i18n.Unmarshal(text, &stored)
+	}
+	if stored.Format > indexFormat {
+		return nil, i18n.Errorf("read %s: it was written by a newer roboconf; use that one", file)
+	}
+	if err != nil {
+		return nil, i18n.Errorf("read %s: %w; if you delete it, only the former releases are lost", file, err)
+	}
+	return stored.Releases, nil
+}
+
+func (s *Store) writeIndex(list List) error {
+	text, err := i18n.Marshal(index{indexFormat, list})
+	if err != nil {
+		return err
+	}
+	var indented bytes.Buffer
+	if err := json.Indent(&indented, append(text, '\n'), "", "  "); err != nil {
+		return err
+	}
+	return writePrivate(s.path(indexFile), indented.Bytes())
+}
+
+// save replaces the index.
+func (s *Store) save(list List) error {
+	if err := s.writeIndex(list); err != nil {
+		return i18n.Errorf("record the releases of %s: %w", s.config.App, err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.list, s.read = list, true
+	return nil
+}
+
+// List returns the releases that have begun for the application.
+func (s *Store) List(app api.App) (list List, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.read {
+		s.list, err = s.readIndex()
+		s.read = err == nil
+	}
+	return s.list.begun(app), err
+}
+
+// Describe is List for clients.
+func (s *Store) Describe(app api.App) ([]api.Release, error) {
+	kept, err := s.List(app)
+	list := []api.Release{}
+	for _, r := range kept {
+		r.Current = r.Number == kept.Current().Number
+		if app.Rollout.HasSteps() && app.Rollout.Release == r.Number {
+			r.Rollout = &app.Rollout
+		}
+		list = append(list, r.Release)
+	}
+	return list, err
+}
+
+// AddTo adds to a status what the deployment should run, and what each instance runs.
+func (s *Store) AddTo(st *api.Status, app api.App) {
+	kept, _ := s.List(app) // plans and the list of releases report a damaged index
+	st.Release, st.Rollout, st.Barrier = kept.Current().Name(), app.Rollout, app.Barrier
+	for n, now := range app.Statuses {
+		st.Instances[n].Release = kept.RunBy(now).Name()
+	}
+}
+
+// Change is a plan that is about to be applied.
+type Change struct {
+	Choice
+	Template *template.Template
+	Before   api.App // the zero value for a first deployment
+	Steps    []plan.Step
+	Digest   string
+	By       string // the user
+}
+
+// Add stores the release of a plan before its rollout begins. Files that the current release has already make no
+// new one.
+func (s *Store) Add(c Change) (Release, error) {
+	list := c.Kept
+	if !c.Same {
+		next, err := s.next(c)
+		if err != nil {
+			return next, i18n.Errorf("keep the files of %s: %w", s.config.App, err)
+		}
+		list = append(list.withCurrent(func(r *Release) {
+			if r.Result == api.ReleasePending {
+				r.Result = api.ReleaseReplaced
+			}
+		}), next).pruned()
+	}
+	list = list.withCurrent(func(r *Release) {
+		r.reopen(c.OrBack)
+		r.Plan, r.Restart, r.AtOnce = c.Digest, c.Restart, c.AtOnce
+	})
+	return list.Current(), s.save(list)
+}
+
+// next returns the new release of a plan, and keeps its files.
+func (s *Store) next(c Change) (Release, error) {
+	last := c.Kept.Current()
+	r := Release{Content: c.Content, Folder: strconv.Itoa(last.Number + 1), Undoes: c.undoes, Older: map[string]int{}}
+	r.Number, r.Applied, r.By, r.Version = last.Number+1, time.Now(), c.By, c.Template.Version
+	r.Foreign = c.Foreign
+	if c.Before.Name != "" {
+		r.First = c.Before.Rollout.ID + 1
+	}
+	restarted := map[string]bool{}
+	for _, step := range c.Steps {
+		restarted[step.Path] = restarted[step.Path] || step.Kind == plan.Restart
+	}
+	for _, step := range c.Steps {
+		if step.Kind != plan.Files || restarted[step.Path] {
+			continue
+		}
+		if st, _ := c.Before.Status(step.Path); st.Version.IsZero() {
+			r.Unproven = append(r.Unproven, step.Path)
+		}
+	}
+	for _, st := range c.Before.Statuses {
+		if number := c.Kept.runBy(st); number != 0 && number != last.Number {
+			r.Older[st.Path] = number
+		}
+	}
+	if c.Target != nil {
+		r.Folder, r.Returns = c.Target.Folder, c.Target.Number
+	} else if err := os.RemoveAll(s.path(r.Folder)); err != nil { // a crash may have left it
+		return r, err
+	} else if err := LinkAll(c.Template.Dir, s.path(r.Folder)); err != nil {
+		return r, err
+	} else if err := keepLock(c.Template, s.path(r.Folder)); err != nil {
+		return r, err
+	}
+	if last.Number > 0 {
+		changes := changedFiles(s.path(last.Folder), s.path(r.Folder))
+		r.Changes, r.Changed = changes[:min(len(changes), mostChanges)], len(changes)
+	}
+	return r, nil
+}
+
+// Reopen makes the current release pending again, and returns its number.
+func (s *Store) Reopen(app api.App, orBack bool) (int, error) {
+	list, err := s.List(app)
+	if err != nil || len(list) == 0 {
+		return 0, err
+	}
+	return list.Current().Number, s.save(list.withCurrent(func(r *Release) { r.reopen(orBack) }))
+}
+
+// DisableRollback keeps the current release from returning to an earlier one by itself.
+func (s *Store) DisableRollback() error {
+	list, err := s.readIndex()
+	if err != nil || !list.Current().OrBack {
+		return err
+	}
+	return s.save(list.withCurrent(func(r *Release) { r.OrBack = false }))
+}
+
+// removeUnlisted deletes the files that no release has.
+func (s *Store) removeUnlisted(list List) error {
+	entries, err := os.ReadDir(s.config.Dir)
+	for _, e := range entries {
+		if e.Name() != indexFile && !slices.ContainsFunc(list, func(r Release) bool { return r.Folder == e.Name() }) {
+			err = errors.Join(err, os.RemoveAll(s.path(e.Name())))
+		}
+	}
+	return err
+}
+
+// Remove deletes all releases. The store must not be used afterwards.
+func (s *Store) Remove() error { return os.RemoveAll(s.config.Dir) }

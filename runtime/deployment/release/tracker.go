@@ -1,0 +1,283 @@
+package release
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+// ErrRolloutReplaced reports that a later plan has taken over what a rollout had not done.
+var ErrRolloutReplaced = i18n.Errorf("a later rollout has replaced this one")
+
+// Application is what a Tracker sees of a deployed application. P is the type of its plans.
+type Application[P any] interface {
+	// Present returns its state.
+	Present() api.App
+	// Known returns a state of Wait as far as it describes the present.
+	Known(api.App) api.App
+	// Wait waits for a state.
+	Wait(ctx context.Context, holds func(api.App) bool) error
+	// Await is Wait that returns api.ErrStuck when instances stop making progress.
+	Await(ctx context.Context, holds func(api.App) bool) error
+	// Follow waits until a rollout is done. It returns ErrRolloutReplaced after another one has begun.
+	Follow(ctx context.Context, rollout int, progress func(i18n.Text)) error
+	// Return begins a release with earlier files, under the lock of the Tracker. It sets To, Stuck, Plan and Err.
+	Return(ctx context.Context, w Wanted) Rollback[P]
+	// Status returns its state for clients.
+	Status() api.Status
+}
+
+// Hooks connect a Tracker to its process.
+type Hooks struct {
+	// UntilEnd returns a context that also ends with the application or its manager.
+	UntilEnd func(context.Context) (context.Context, context.CancelFunc)
+	Failed   func(Release)   // hears of a release that has failed, or that a gate has aborted
+	Announce func(i18n.Text) // tells all clients
+	Log      *slog.Logger
+}
+
+// Rollback is the return from a release that failed or was aborted.
+type Rollback[P any] struct {
+	From, To int // the release that it leaves, and the new one; To is 0 if it could not begin
+	Rollout  int // the id of the rollout that it leaves
+	Cause    i18n.Text
+	Stuck    api.Status // before it began
+	Plan     *P         // nil if an earlier process began it
+	Err      error      // why it could not begin; api.ErrNoVersion if there is no good release
+}
+
+// Tracker records the result of the current release of an application, and begins its rollback when that is due.
+//
+// Invariants:
+//   - The result, and whether a rollback is due, are functions of the index and of the state of the manager. So they
+//     do not depend on a client, and the next process finds the same after a crash.
+//   - Only the holder of the lock changes the Store or begins a rollout. Nothing holds it while a rollout runs.
+//   - A process tries one rollback for each rollout of a release.
+type Tracker[P any] struct {
+	*Store
+	app   Application[P]
+	hooks Hooks
+
+	locked   chan struct{} // has a value while the lock is held
+	watched  atomic.Bool
+	rollback atomic.Pointer[Rollback[P]] // the last one that this process began, or could not begin
+}
+
+// NewTracker returns the tracker of a store. It acts by itself only in Watch.
+func NewTracker[P any](s *Store, app Application[P], hooks Hooks) *Tracker[P] {
+	return &Tracker[P]{Store: s, app: app, hooks: hooks, locked: make(chan struct{}, 1)}
+}
+
+// Lock waits until no other plan is being made or begun. It fails only if ctx ends.
+func (t *Tracker[P]) Lock(ctx context.Context) error {
+	select {
+	case t.locked <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Unlock releases the lock.
+func (t *Tracker[P]) Unlock() { <-t.locked }
+
+// Start calls begin under the lock, once the current release has its final result. begin returns the next release.
+func (t *Tracker[P]) Start(ctx context.Context, begin func(context.Context) (int, error)) (number int, err error) {
+	ctx, cancel := t.hooks.UntilEnd(ctx)
+	defer cancel()
+	if err := t.Lock(ctx); err != nil {
+		return 0, err
+	}
+	defer t.Unlock()
+	t.awaitConfirmation(ctx)
+	if _, err := t.review(false); err != nil {
+		return 0, err
+	}
+	return begin(ctx)
+}
+
+// awaitConfirmation gives agents a moment to answer, so that a release that has just settled is good when it is replaced.
+func (t *Tracker[P]) awaitConfirmation(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_ = t.app.Wait(ctx, func(app api.App) bool { // otherwise the release keeps its result
+		return !app.Barrier.Progresses() || app.Rollout.Open() || !app.All(lifecycle.DeployedStarted)
+	})
+}
+
+// Await waits until the rollout of a release is done; 0 is the current one. It returns api.ErrStuck if that
+// cannot go on, and api.ErrReplaced after another release has begun. Rollback tells what follows from an error.
+func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(i18n.Text)) error {
+	ctx, cancel := t.hooks.UntilEnd(ctx)
+	defer cancel()
+	for {
+		app := t.app.Present()
+		kept, err := t.List(app)
+		if err != nil {
+			return err
+		}
+		now := kept.Current().Number
+		switch number = cmp.Or(number, now); {
+		case number > now || number < 0:
+			return kept.noRelease(number)
+		case number < now:
+			return api.ErrReplaced.Errorf("release %d was replaced by release %d", number, now)
+		case app.Rollout.ID == 0 || app.Rollout.Release != number: // a first deployment of an earlier release
+			return nil
+		}
+		err = t.app.Follow(ctx, app.Rollout.ID, progress)
+		if err == nil {
+			t.Review()
+		}
+		if !errors.Is(err, ErrRolloutReplaced) { // otherwise the next rollout may bring the same release
+			return err
+		}
+	}
+}
+
+// review stores the result of the current release if that has changed. The caller holds the lock.
+func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
+	app := t.app.Present()
+	list, err := t.List(app)
+	now = list.Current()
+	result, reason := now.resultIn(app, stuck)
+	if err != nil || result == now.Result {
+		return now, err
+	}
+	list = list.withCurrent(func(r *Release) {
+		r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, reason
+	})
+	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason != now.Reason {
+		t.hooks.Failed(list.Current())
+	}
+	if err := t.save(list); err != nil {
+		return now, err
+	}
+	if err := t.removeUnlisted(list); err != nil {
+		t.hooks.Log.Warn("remove the files of former releases", "error", err)
+	}
+	return list.Current(), nil
+}
+
+// Review stores the result of the current release at once, for a client that asks for it next.
+func (t *Tracker[P]) Review() {
+	ctx, cancel := t.hooks.UntilEnd(context.Background())
+	defer cancel()
+	if t.Lock(ctx) == nil {
+		defer t.Unlock()
+		_, _ = t.review(false) // Watch reports the error
+	}
+}
+
+// Rollback returns the rollback from a release, which it begins if that is due; nil if none is wanted. stuck means that
+// the caller has waited for its instances in vain.
+func (t *Tracker[P]) Rollback(ctx context.Context, from int, stuck bool) (*Rollback[P], error) {
+	ctx, cancel := t.hooks.UntilEnd(ctx)
+	defer cancel()
+	if err := t.Lock(ctx); err != nil {
+		return nil, err
+	}
+	defer t.Unlock()
+	list, err := t.List(t.app.Present())
+	if err == nil && list.Current().Number == from {
+		err = t.conclude(ctx, stuck)
+	}
+	way := t.rollback.Load()
+	if way != nil && way.From == from && (way.To != 0 || way.Rollout == t.app.Present().Rollout.ID) {
+		return way, err
+	}
+	if now := list.Current(); now.Undoes == from && from != 0 {
+		left, _ := list.find(from)
+		return &Rollback[P]{From: from, To: now.Number, Cause: left.Outcome(), Stuck: t.app.Status()}, err
+	}
+	return nil, err
+}
+
+// isDue reports whether the rollback is wanted, and this process has not tried it for the present rollout.
+func (t *Tracker[P]) isDue(now Release, app api.App) bool {
+	way := t.rollback.Load()
+	return now.wantsBack(app) && (way == nil || way.From != now.Number || way.Rollout != app.Rollout.ID)
+}
+
+// conclude stores the result of the current release, and begins the rollback if that is due. The caller holds the lock.
+func (t *Tracker[P]) conclude(ctx context.Context, stuck bool) error {
+	now, err := t.review(stuck)
+	app := t.app.Present()
+	if err != nil || !t.isDue(now, app) {
+		return err
+	}
+	w := Wanted{Back: true, Restart: true, AtOnce: now.AtOnce, undoes: now.Number}
+	way := t.app.Return(api.WithCaller(ctx, api.Caller{Name: now.By}), w)
+	way.From, way.Rollout, way.Cause = now.Number, app.Rollout.ID, now.Outcome()
+	if way.Err == nil && way.To == 0 {
+		way.Err = api.ErrNoVersion
+	}
+	if way.Err != nil {
+		way.To = 0
+	}
+	if ctx.Err() != nil { // the next process begins it
+		return ctx.Err()
+	}
+	t.rollback.Store(&way)
+	if way.Err != nil {
+		t.hooks.Announce(i18n.Textf("release %d stays, because the way back cannot begin: %v", now.Number, way.Err))
+	}
+	return nil
+}
+
+// reviewPause is the time after which a result that could not be stored is tried again.
+const reviewPause = 10 * time.Second
+
+// Watch follows the current release until ctx or the manager ends. Further calls return at once.
+func (t *Tracker[P]) Watch(ctx context.Context) {
+	if t.watched.Swap(true) {
+		return
+	}
+	for {
+		stuck, err := t.awaitNews(ctx)
+		if err != nil || t.Lock(ctx) != nil {
+			return
+		}
+		err = t.conclude(ctx, stuck(t.app.Present()))
+		t.Unlock()
+		if err != nil && ctx.Err() == nil {
+			t.hooks.Log.Warn("record the result of a release", "error", err)
+			select {
+			case <-time.After(reviewPause):
+			case <-ctx.Done():
+			}
+		}
+	}
+}
+
+// awaitNews waits until the current release has another result, or its rollback is due. stuck reports whether the
+// instances of a snapshot have stopped to make progress.
+func (t *Tracker[P]) awaitNews(ctx context.Context) (stuck func(api.App) bool, err error) {
+	var news, starting bool
+	var last api.App
+	look := func(app api.App) {
+		last, app = app, t.app.Known(app)
+		list, _ := t.List(app) // plans report a damaged index
+		now := list.Current()
+		result, _ := now.resultIn(app, false)
+		news = result != now.Result || t.isDue(now, app)
+		starting = now.Result == api.ReleasePending && !app.Rollout.Open()
+	}
+	for err == nil && !news {
+		err = t.app.Wait(ctx, func(app api.App) bool { look(app); return news || starting })
+		if err == nil && !news {
+			err = t.app.Await(ctx, func(app api.App) bool { look(app); return news || !starting })
+		}
+	}
+	if errors.Is(err, api.ErrStuck) {
+		return func(app api.App) bool { return app.Version == last.Version }, nil
+	}
+	return func(api.App) bool { return false }, err
+}

@@ -1,0 +1,43 @@
+package removal
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// Suffix is added to the name of a folder that is being removed. Then it is no deployment any more.
+const Suffix = ".removed"
+
+// Folder removes the folder of a deployment, at once for other programs.
+// If it crashes, the next down removes the rest.
+func Folder(dir string) error {
+	gone := dir + Suffix
+	if err := os.RemoveAll(gone); err != nil {
+		return i18n.Errorf("remove what an earlier down left: %w", err)
+	}
+	if err := os.Rename(dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return i18n.Errorf("remove the state of the deployment: %w", err)
+	}
+	if err := os.RemoveAll(gone); err != nil {
+		return i18n.Errorf("remove the state of the deployment: %w", err)
+	}
+	return nil
+}
+
+// Leftovers removes what an interrupted down left.
+func Leftovers(root string) error {
+	left, err := filepath.Glob(filepath.Join(root, "*"+Suffix))
+	if err != nil {
+		return err
+	}
+	for _, dir := range left {
+		if err := os.RemoveAll(dir); err != nil {
+			return i18n.Errorf("remove what an earlier down left: %w", err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+package removal
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// workers is how many machines are ended at the same time.
+const workers = 8
+
+// Remains are what exists of a deployment, whatever its manager knows. The caller holds the lock of the deployment.
+//
+// Invariants:
+//   - The order is: machines, brokers, what machines shared, socket, folder. An error ends it. The folder is last,
+//     because its record leads to all the rest, so a removal can be repeated after an error or a crash.
+//   - A host that does not answer and may have a machine is an error, unless the user has given it up.
+//   - Remove touches nothing of a deployment that another manager has taken over.
+type Remains struct {
+	Dir        string
+	Superseded error // not nil if another manager has the machines
+	// Open returns what makes the machines. progress may be nil.
+	Open func(progress func(i18n.Text)) platform.Provider
+	// Labelled returns the machines with the label of the deployment. With a target.Unanswered, some may be missing.
+	Labelled func(context.Context, platform.Provider) ([]platform.Machine, error)
+	// OnHosts returns the machines that the last manager had on hosts.
+	OnHosts       func(platform.Provider) ([]platform.Machine, error)
+	RemoveBrokers func(context.Context) error
+	RemoveSocket  func() error
+}
+
+// Remove removes everything. lost are hosts that are gone for good.
+func (r Remains) Remove(ctx context.Context, progress func(i18n.Text), lost ...string) error {
+	if r.Superseded != nil {
+		return r.Superseded
+	}
+	if err := r.EndMachines(ctx, "", progress, lost...); err != nil {
+		return err
+	}
+	here := r.Open(progress)
+	defer here.Close()
+	if err := r.RemoveBrokers(ctx); err != nil {
+		return err
+	}
+	if err := here.Remove(ctx); err != nil {
+		return err
+	}
+	if err := r.RemoveSocket(); err != nil {
+		return err
+	}
+	return Folder(r.Dir)
+}
+
+// EndMachines ends every machine with the label of a deployment; only those of one application unless that is "".
+func (r Remains) EndMachines(ctx context.Context, application string, progress func(i18n.Text), lost ...string) error {
+	here := r.Open(progress)
+	defer here.Close()
+	if sweeper, is := here.(platform.Sweeper); is && application == "" {
+		if err := sweeper.RemoveDamaged(ctx, func(text string) { progress(i18n.Pending(text)) }); err != nil {
+			return err
+		}
+	}
+	left, failed := r.removable(ctx, here, lost, progress) // those that can be reached end in any case
+	left = slices.DeleteFunc(left, func(m platform.Machine) bool { return application != "" && m.Key.App != application })
+	if len(left) > 0 {
+		progress(i18n.Textf("ending what is left of machines: %d", len(left)))
+	}
+	var mu sync.Mutex
+	var work sync.WaitGroup
+	slots := make(chan struct{}, workers)
+	for _, m := range left {
+		slots <- struct{}{}
+		work.Go(func() {
+			defer func() { <-slots }()
+			_, err := target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})
+			mu.Lock()
+			defer mu.Unlock()
+			failed = errors.Join(failed, err)
+		})
+	}
+	work.Wait()
+	return failed
+}
+
+// AwaitPending waits for the machines that a platform still creates for a killed manager, because they would
+// never be removed. st is the status that the manager has stored.
+func (r Remains) AwaitPending(ctx context.Context, st api.Status, timeout time.Duration, progress func(i18n.Text)) {
+	var making []string
+	for _, i := range st.Instances {
+		if i.Machine && i.State == lifecycle.Deploying && i.MachineID == "" {
+			making = append(making, i.Path)
+		}
+	}
+	if len(making) == 0 {
+		return
+	}
+	provider := r.Open(nil)
+	defer provider.Close()
+	progress("looking for machines that were being made")
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	tick := time.NewTicker(100 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		made, err := r.Labelled(ctx, provider)
+		missing := func(path string) bool {
+			is := func(m platform.Machine) bool { return m.Key.App == st.Name && m.Key.Scope == path }
+			return !slices.ContainsFunc(made, is)
+		}
+		if err == nil && !slices.ContainsFunc(making, missing) {
+			return
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return // those that are missing were never asked for
+		}
+	}
+}

@@ -1,0 +1,234 @@
+package removal
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Grace is how long recipes and machines may make no progress while everything is undeployed.
+// Docker gives containers as long to stop.
+const Grace = 10 * time.Second
+
+// In an environment, recipes that stop or undeploy get more time, because a database may write its data in silence.
+const (
+	environmentGrace   = 5 * time.Minute // replaces Grace while such a recipe runs
+	environmentTimeout = time.Hour       // replaces LabTimeout
+)
+
+// hintAfter is how long a user waits before the program reports the reason.
+const hintAfter = 1500 * time.Millisecond
+
+// LabTimeout limits how long undeploying a lab may take, even with progress.
+const LabTimeout = 2 * time.Minute
+
+// Timeout returns how long undeploying an environment may take, even with progress; "" is a lab.
+func Timeout(environment string) time.Duration {
+	if environment != "" {
+		return environmentTimeout
+	}
+	return LabTimeout
+}
+
+// Manager is what an Undeployment needs of a managerd.Manager.
+type Manager interface {
+	App(name string) (api.App, bool)
+	Wait(ctx context.Context, app string, holds func(api.App) bool) error
+	Do(ctx context.Context, app string, op manager.Op) (id string, err error)
+	Shutdown(ctx context.Context, app string) error
+	Abandon(app string)
+	Delete(ctx context.Context, app string) error
+}
+
+// Undeployment removes one application through its manager.
+//
+// Invariants:
+//   - Software is undeployed before its machines end, because machines that are processes leave nothing that could be
+//     undeployed later (LC-82 step 3).
+//   - The manager forgets the application only when nothing of it is deployed.
+//   - Each wait ends after a time without progress. Remains finds what is left then.
+type Undeployment struct {
+	App         string
+	Environment string // "" for a lab
+	Manager     Manager
+	State       *State
+	Grace       time.Duration // the constant Grace when zero
+	// Connect waits until agents can be reached; nil if recipes are simulated, and so need not be undone.
+	Connect func(context.Context) error
+	// Output follows what recipes print, which counts as progress.
+	Output   func() (lines <-chan api.LogLine, stop func())
+	Progress Progress
+}
+
+// Run undeploys everything, and reports whether that succeeded. If not, the caller must end the rest by force.
+func (u Undeployment) Run(ctx context.Context) (done bool) {
+	err := u.undeploySoftware(ctx)
+	if err == nil {
+		err = u.EndMachines(ctx)
+	}
+	if err != nil {
+		u.Progress.Say(i18n.Textf("not everything could be undone: %v; it is ended by force", err))
+	}
+	return err == nil
+}
+
+func (u Undeployment) statuses() []manager.Status {
+	app, _ := u.Manager.App(u.App)
+	return app.Statuses
+}
+
+// EndMachines ends the machines of the application, then deletes it.
+func (u Undeployment) EndMachines(ctx context.Context) error {
+	u.Progress.Say("ending machines")
+	if err := u.Manager.Shutdown(ctx, u.App); err != nil {
+		return err
+	}
+	u.Manager.Abandon(u.App) // the rest of such a machine is found by its label
+	if err := u.awaitProgress(ctx, func(st manager.Status) bool { return st.State != lifecycle.NotDeployed }); err != nil {
+		return err
+	}
+	return u.Manager.Delete(ctx, u.App)
+}
+
+// undeploySoftware undeploys the instances on machines whose agents answer, because only an agent can run recipes.
+func (u Undeployment) undeploySoftware(ctx context.Context) error {
+	if u.Connect == nil {
+		return nil
+	}
+	if err := u.Connect(ctx); err != nil {
+		return err
+	}
+	app, _ := u.Manager.App(u.App)
+	speaks, silent := map[string]bool{}, []string(nil)
+	for _, st := range app.Statuses {
+		speaks[st.Path] = st.Machine && st.State == lifecycle.DeployedStarted
+		if st.Machine && st.State == lifecycle.Problem {
+			silent = append(silent, st.Path)
+		}
+	}
+	if len(silent) > 0 {
+		u.Progress.Say(i18n.Textf("nothing is undeployed on machines whose agents are silent: %s", strings.Join(silent, ", ")))
+	}
+	var tops []string
+	for _, st := range app.Statuses {
+		if !st.Machine && speaks[st.Path[:strings.LastIndexByte(st.Path, '/')]] && st.State != lifecycle.NotDeployed {
+			tops = append(tops, st.Path)
+		}
+	}
+	if len(tops) == 0 {
+		return nil
+	}
+	for _, id := range u.State.takeOperations() { // this kills recipes, so that a hanging start does not delay the end
+		_, _ = u.Manager.Do(ctx, u.App, manager.Cancel{ID: id}) // most have ended, which is an error
+	}
+	u.Progress.Say(i18n.Plural(len(tops), "undeploying %d instance", "undeploying %d instances"))
+	if _, err := u.Manager.Do(ctx, u.App, manager.UndeployAll{Software: true}); err != nil {
+		return err
+	}
+	err := u.awaitProgress(ctx, func(st manager.Status) bool { return undeployPending(app, tops, st) })
+	for _, st := range u.statuses() {
+		switch f := newFailure(app, st); {
+		case leaves(st):
+			u.Progress(unclean(i18n.Textf("%s: its recipe took too long", st.Path)))
+		case f != nil && (f.Operation == lifecycle.Stop.String() || f.Operation == lifecycle.Undeploy.String()):
+			u.Progress(unclean(i18n.Textf("%s: %s", st.Path, f)))
+		}
+	}
+	return err
+}
+
+// undeployPending reports whether the undeployment of tops still waits for an instance. Those below them count too,
+// because their last change may be reported after that of their parent.
+func undeployPending(earlier api.App, tops []string, st manager.Status) bool {
+	if slices.Contains(tops, st.Path) {
+		return st.State != lifecycle.NotDeployed && !undeployFailed(earlier, st)
+	}
+	return leaves(st) && slices.ContainsFunc(tops, func(top string) bool { return strings.HasPrefix(st.Path, top+"/") })
+}
+
+// newFailure returns the failure of an instance unless it had that one earlier.
+func newFailure(earlier api.App, st manager.Status) *lifecycle.Failure {
+	if was, _ := earlier.Status(st.Path); st.Failure != nil && was.Failure != nil && was.Failure.Time.Equal(st.Failure.Time) {
+		return nil
+	}
+	return st.Failure
+}
+
+// undeployFailed reports whether an undeploy recipe, or the end of a machine, has failed since. It is not repeated.
+func undeployFailed(earlier api.App, st manager.Status) bool {
+	f := newFailure(earlier, st)
+	return f != nil && !st.State.Transitive() &&
+		(f.Operation == lifecycle.Undeploy.String() || f.Operation == manager.EndMachine)
+}
+
+// leaves reports whether a recipe stops or undeploys an instance.
+func leaves(st manager.Status) bool {
+	return !st.Machine && (st.State == lifecycle.Stopping || st.State == lifecycle.Undeploying)
+}
+
+// graceOf returns how long nothing may happen to the instances of an environment, or of a lab if that is "", before
+// they are ended by force.
+func graceOf(environment string, all []manager.Status, usual time.Duration) time.Duration {
+	runs := func(st manager.Status) bool { return leaves(st) && st.Unreachable == nil }
+	if environment != "" && slices.ContainsFunc(all, runs) {
+		return max(usual, environmentGrace)
+	}
+	return usual
+}
+
+// awaitProgress waits until no instance is pending, as long as a state changes or a recipe prints. It reports what it waits for.
+func (u Undeployment) awaitProgress(ctx context.Context, pending func(manager.Status) bool) error {
+	usual := cmp.Or(u.Grace, Grace)
+	var grace atomic.Int64
+	grace.Store(int64(usual))
+	within, cancel := context.WithCancel(ctx)
+	defer cancel()
+	force := time.AfterFunc(usual, cancel)
+	defer force.Stop()
+	hint := time.AfterFunc(hintAfter, func() {
+		u.Progress.Say(i18n.Textf("waiting for %s; without progress for %s it is ended by force",
+			u.describePending(pending), time.Duration(grace.Load())))
+	})
+	defer hint.Stop()
+	lines, stop := u.Output()
+	defer stop()
+	go func() { // until stop
+		for range lines {
+			force.Reset(time.Duration(grace.Load()))
+		}
+	}()
+	err := u.Manager.Wait(within, u.App, func(a api.App) bool {
+		grace.Store(int64(graceOf(u.Environment, a.Statuses, usual)))
+		force.Reset(time.Duration(grace.Load()))
+		return !slices.ContainsFunc(a.Statuses, pending)
+	})
+	if within.Err() != nil {
+		return i18n.Errorf("no end of %s", u.describePending(pending))
+	}
+	return err
+}
+
+// describePending returns the pending instances with their states.
+func (u Undeployment) describePending(pending func(manager.Status) bool) i18n.Text {
+	var words []i18n.Text
+	all := u.statuses()
+	busy := slices.ContainsFunc(all, func(st manager.Status) bool { return st.State.Transitive() })
+	for _, st := range all {
+		if st.State.Transitive() || !busy && pending(st) { // an agent does one thing at a time, so others wait for it
+			words = append(words, i18n.Textf("%s (%s)", st.Path, st.State))
+		}
+	}
+	const most = 5
+	if more := len(words) - most; more > 0 {
+		words = append(words[:most], i18n.Textf("%d more", more))
+	}
+	return i18n.Join(", ", words...)
+}

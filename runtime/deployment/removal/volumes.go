@@ -1,0 +1,101 @@
+package removal
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// detachTimeout is how long a cloud may hold on to a volume after the end of its machine.
+const detachTimeout = 2 * time.Minute
+
+// CloudVolume is a kept volume in a cloud that no machine uses.
+type CloudVolume struct {
+	api.Volume
+	remove func(context.Context) error
+}
+
+// NewCloudVolume returns a volume that remove tries to remove once.
+func NewCloudVolume(v api.Volume, remove func(context.Context) error) CloudVolume {
+	return CloudVolume{v, remove}
+}
+
+// Remove removes the volume with its content.
+func (v CloudVolume) Remove(ctx context.Context) error {
+	for deadline := time.Now().Add(detachTimeout); ; {
+		err := v.remove(ctx)
+		if failed, is := errors.AsType[*target.Error](err); !is || !failed.Retry || time.Now().After(deadline) {
+			return err
+		}
+		if target.Pause(ctx, 2*time.Second) != nil {
+			return err
+		}
+	}
+}
+
+// Volumes are the data that outlive the machines of an application.
+//
+// Invariants:
+//   - Volumes of other applications stay, and so do those that another deployment made for the environment.
+//   - Generated secrets go only with the last data that may need them.
+type Volumes struct {
+	App, Domain string
+	HostsStay   bool // they keep the folders with their data
+	// Engine opens the volumes of containers; the store is nil if there are none.
+	Engine        func() (store platform.VolumeStore, release func())
+	Clouds        func(context.Context) ([]CloudVolume, error)
+	RemoveSecrets func(app string) error
+}
+
+// Leave removes the volumes of an application that was removed, or says which stay.
+func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error) {
+	var kept api.KeptVolumes
+	var err error
+	kept.Volumes, err = s.leaveEngineVolumes(ctx, remove)
+	inClouds, unknown := s.Clouds(ctx)
+	switch {
+	case unknown == nil:
+	case remove:
+		err = errors.Join(err, i18n.Errorf("find the volumes to remove: %w", unknown))
+	default: // the account may lack that right
+		kept.VolumesUnknown = unknown.Error()
+	}
+	for _, v := range inClouds {
+		if remove && v.Deployment == s.Domain {
+			failed := v.Remove(ctx)
+			if err = errors.Join(err, failed); failed == nil {
+				continue
+			}
+		}
+		kept.Volumes++
+		kept.CloudVolumes = append(kept.CloudVolumes, v.Volume)
+	}
+	if remove && err == nil && kept.Volumes == 0 && !s.HostsStay {
+		err = s.RemoveSecrets(s.App)
+	}
+	return kept, err
+}
+
+// leaveEngineVolumes removes the volumes of the containers of the application, or counts them if they stay.
+func (s Volumes) leaveEngineVolumes(ctx context.Context, remove bool) (kept int, err error) {
+	store, release := s.Engine()
+	if store == nil {
+		return 0, nil
+	}
+	defer release()
+	all, err := store.Volumes(ctx, s.Domain)
+	all = slices.DeleteFunc(all, func(v api.Volume) bool { return v.App != s.App }) // others share its deployment
+	if !remove {
+		return len(all), err
+	}
+	for _, v := range all {
+		err = errors.Join(err, store.RemoveVolume(ctx, v.Name))
+	}
+	return 0, err
+}

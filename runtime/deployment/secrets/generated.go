@@ -1,0 +1,126 @@
+package secrets
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// generatedForm is what is stored of the generated secrets of one application, as one encrypted file.
+type generatedForm struct {
+	Format  int                   `json:"format"`
+	Secrets []api.GeneratedSecret `json:"secrets"`
+}
+
+const generatedFormat = 1
+
+// Generated has the secrets that are drawn for the applications of a deployment.
+//
+// Invariants:
+//   - A secret is stored before it is returned, and keeps its value until Remove, because data may depend on it.
+//   - A file that cannot be read is never overwritten.
+//   - Each file is sorted by path, then name.
+//   - One process adds secrets, through one Generated: the manager of the deployment, or its restore.
+type Generated struct {
+	store secret.Store
+	file  func(app string) string
+	mu    sync.Mutex // held while a file is changed
+}
+
+// NewGenerated returns the secrets in a folder, whose key is beside it. file names the file of an application.
+func NewGenerated(dir string, file func(app string) string) *Generated {
+	return &Generated{store: secret.Store{Dir: dir, Key: dir + ".key"}, file: file}
+}
+
+// List returns the secrets of an application.
+func (g *Generated) List(app string) ([]api.GeneratedSecret, error) {
+	text, err := g.store.Value(g.file(app))
+	if errors.Is(err, secret.ErrNone) {
+		return []api.GeneratedSecret{}, nil
+	}
+	var form generatedForm
+	if err != nil || json.Unmarshal([]byte(text), &form) != nil || form.Format != generatedFormat {
+		return nil, i18n.Errorf("read the generated secrets of %s: %s is damaged or of a newer roboconf, or its key %s is "+
+			"not there; restore both, or remove the first to get new passwords",
+			app, filepath.Join(g.store.Dir, g.file(app)), g.store.Key)
+	}
+	return form.Secrets, nil
+}
+
+// Value returns a secret. The first call draws it: 26 capital letters and digits, with 130 random bits.
+func (g *Generated) Value(app string, ref model.SecretRef) (string, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	all, err := g.List(app)
+	if err != nil {
+		return "", err
+	}
+	at, found := find(all, ref.Path, ref.Name)
+	if found {
+		return all[at].Value, nil
+	}
+	all = slices.Insert(all, at, api.GeneratedSecret{Path: ref.Path, Name: ref.Name, Value: rand.Text()})
+	if err := g.write(app, all); err != nil {
+		return "", err
+	}
+	return all[at].Value, nil
+}
+
+// Import adds the secrets of a backup, except for those that have another value here, which it returns.
+// undo restores the former state, also after an error.
+func (g *Generated) Import(
+	app string, secrets []api.GeneratedSecret,
+) (skipped []api.GeneratedSecret, undo func() error, err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	own, err := g.List(app)
+	if err != nil || len(secrets) == 0 {
+		return nil, func() error { return nil }, err
+	}
+	all := slices.Clone(own)
+	for _, s := range secrets {
+		if at, found := find(all, s.Path, s.Name); !found {
+			all = slices.Insert(all, at, s)
+		} else if all[at].Value != s.Value {
+			skipped = append(skipped, s)
+		}
+	}
+	return skipped, func() error { return g.replace(app, own) }, g.write(app, all)
+}
+
+// Remove deletes the secrets of an application.
+func (g *Generated) Remove(app string) error { return g.replace(app, nil) }
+
+func (g *Generated) replace(app string, all []api.GeneratedSecret) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if len(all) > 0 {
+		return g.write(app, all)
+	}
+	if err := g.store.Remove(g.file(app)); !errors.Is(err, secret.ErrNone) {
+		return err
+	}
+	return nil
+}
+
+func (g *Generated) write(app string, all []api.GeneratedSecret) error {
+	text, _ := json.Marshal(generatedForm{generatedFormat, all}) // it has only texts and numbers
+	return g.store.Set(g.file(app), string(text))
+}
+
+// find returns where a secret is in a sorted list, or where it belongs.
+func find(all []api.GeneratedSecret, path, name string) (at int, found bool) {
+	return slices.BinarySearchFunc(all, path, func(s api.GeneratedSecret, path string) int {
+		return cmp.Or(strings.Compare(s.Path, path), strings.Compare(s.Name, name))
+	})
+}
