@@ -88,7 +88,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		err := checkApproval(ctx, p, q.Approval)
 		if errors.Is(err, api.ErrOtherPlan) { // earlier clients need these values, so the status stays 200
 			send(api.ApplyPart{Plan: &p})
-			send(api.ApplyPart{Other: strings.TrimSuffix(err.Error(), ": "+api.ErrOtherPlan.Error())})
+			send(api.ApplyPart{Other: i18n.Pending(strings.TrimSuffix(err.Error(), ": "+api.ErrOtherPlan.Error()))})
 		}
 		if err == nil && len(q.Trust) > 0 {
 			err = d.Trust(c, q.Trust)
@@ -140,7 +140,7 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 		send(api.ApplyPart{Stuck: true})
 		return nil
 	case !stuck: // the way back was faster than this response
-		send(api.ApplyPart{Text: way.Cause.String()})
+		send(api.ApplyPart{Kind: api.PartFailure, Text: way.Cause})
 	}
 	send(api.ApplyPart{Stuck: true, Status: &way.Stuck})
 	if errors.Is(way.Err, api.ErrNoVersion) {
@@ -159,17 +159,16 @@ func (d managed) report(ctx context.Context, release int, started bool, send fun
 func (d managed) await(ctx context.Context, release int, started bool, send func(api.ApplyPart)) (err error) {
 	send, stop := d.sendWaiting(ctx, send)
 	defer stop()
-	progress := func(text i18n.Text) { send(api.ApplyPart{Text: text.String()}) }
 	if release != 0 {
-		if err = d.Releases().Await(ctx, release, progress); errors.Is(err, api.ErrStuck) {
-			progress(i18n.Pending(err.Error()))
+		if err = d.Releases().Await(ctx, release, send); errors.Is(err, api.ErrStuck) {
+			send(api.ApplyPart{Kind: api.PartFailure, Text: i18n.FromError(err)})
 		}
 	}
 	if err != nil || !started {
 		return err
 	}
 	if err = d.Started(ctx); err == nil && release != 0 { // it may be the next release that has started
-		err = d.Releases().Await(ctx, release, func(i18n.Text) {})
+		err = d.Releases().Await(ctx, release, func(api.ApplyPart) {})
 	}
 	return err
 }
@@ -230,7 +229,7 @@ func checked(c deployment.Plan) api.Plan {
 	}
 	scene, _ := sceneOf(c, nil) // without a valid profile, it has the default durations
 	if p.Conflict = rehearsal.Refusal(scene); p.Conflict != nil {
-		p.Blockers = []string{p.Conflict.Headline}
+		p.Blockers = []i18n.Text{p.Conflict.Headline}
 	}
 	return p
 }

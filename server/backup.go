@@ -74,7 +74,7 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 
 // reportTakeover waits for the agents of a restored manager, and tells what its users have to look at.
 func reportTakeover(ctx context.Context, c *client.Client, began time.Time, progress func(i18n.Text)) error {
-	if err := c.AwaitAgents(ctx, func(text string) { progress(i18n.Pending(text)) }); err != nil {
+	if err := c.AwaitAgents(ctx, progress); err != nil {
 		return err
 	}
 	tokens, err := client.Get(ctx, c, api.GetTokens, api.None{})

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -149,7 +150,7 @@ func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
 	if err := cmp.Or(p.Is(a.Digest), p.Is(a.Shown), p.Blocked()); err != nil {
 		return err
 	}
-	losses := strings.Join(p.Losses(), "\n")
+	losses := strings.Join(i18n.Strings(p.Losses()), "\n")
 	if a.Upgrade && p.LosesData && p.Rollout == nil { // an open rollout was confirmed when it began
 		return api.ErrLosesData.With("digest", p.Digest).With("losses", losses).Errorf(
 			"the plan can lose data, so it is no mere upgrade: if that is right, give only its digest %s", p.Digest)

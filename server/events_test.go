@@ -17,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
@@ -271,7 +272,7 @@ func TestApplyReportsItsRevision(t *testing.T) { withClient(t, "lamp", testApply
 func testApplyReportsItsRevision(t *testing.T, d *fixture.Deployment, c *client.Client) {
 	ctx, before := deploymenttest.Context(t), d.Feed().Revision()
 	d.Set("/back/mysql", lifecycle.DeployedStopped)
-	revision, err := c.Apply(ctx, api.ApplyRequest{Revision: true, Started: true}, func(string) {})
+	revision, err := c.Apply(ctx, api.ApplyRequest{Revision: true, Started: true}, func(i18n.Text) {})
 	d.Must(err)
 	v, err := c.View(ctx)
 	if err != nil || revision <= before || v.Revision < revision {

@@ -135,7 +135,7 @@ func (g *Gateway) manage(ctx context.Context, q api.ManagerRequest, send func(ap
 	if err != nil {
 		return err
 	}
-	progress := func(text i18n.Text) { _ = send(api.ManagerPart{Text: text.String()}) }
+	progress := func(text i18n.Text) { _ = send(api.ManagerPart{Text: text}) }
 	started, err := g.start(ctx, l, progress)
 	if f, absent := g.find(); err == nil && absent == nil && !q.Keep {
 		err = f.KeepProtection() // also if the plan is empty

@@ -58,7 +58,7 @@ func removalProgress(result *api.Removal, send func(api.RemovalPart) error) remo
 		if r.Unclean != "" {
 			result.Unclean = append(result.Unclean, r.Unclean.String())
 		}
-		_ = send(api.RemovalPart{Text: r.Text.String()}) // a client that has ended cancels the context
+		_ = send(api.RemovalPart{Text: r.Text}) // a client that has ended cancels the context
 	}
 }
 
@@ -80,7 +80,7 @@ func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, pro
 	progress("starting its manager, so that the stop and undeploy recipes run")
 	_, err := g.start(ctx, g.launchFor(f), progress)
 	if err == nil {
-		err = f.Manager().AwaitAgents(ctx, func(text string) { progress(i18n.Pending(text)) })
+		err = f.Manager().AwaitAgents(ctx, progress)
 	}
 	if err != nil {
 		progress(i18n.FromError(err))

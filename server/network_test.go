@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -107,7 +108,7 @@ func TestAPlanWithoutFilesKnowsWhatWasUploaded(t *testing.T) {
 			}
 		}
 		const warning = "! token:author has sent release 2 from another folder"
-		if p := d.owner.plan(); p.Empty || !strings.Contains(strings.Join(p.Lines, "\n"), warning) {
+		if p := d.owner.plan(); p.Empty || !strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), warning) {
 			t.Errorf("the plan for the folder of the owner is %q", p.Lines)
 		}
 	})

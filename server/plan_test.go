@@ -8,8 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
@@ -42,7 +44,7 @@ func (d *served) ownPlan() deployment.Plan {
 
 func (d *served) applyDigest(digest string) error {
 	q := api.ApplyRequest{Approval: api.Approval{Digest: digest}, Started: true}
-	_, err := d.client().Apply(soon(d.t), q, func(string) {})
+	_, err := d.client().Apply(soon(d.t), q, func(i18n.Text) {})
 	return err
 }
 
@@ -107,7 +109,7 @@ func TestPlanChangesWhileTheUserReads(t *testing.T) {
 		t.Errorf("the old plan: %v, there are %v", err, d.Statuses())
 	}
 	now := d.gatewayPlan(api.PlanQuery{})
-	if !strings.Contains(strings.Join(now.Lines, "\n"), "/other") {
+	if !strings.Contains(strings.Join(planline.Strings(now.Lines), "\n"), "/other") {
 		t.Errorf("the new plan is %q", now.Lines)
 	}
 	if err := d.applyDigest(now.Digest); err != nil || len(d.Statuses()) != 3 {
@@ -129,7 +131,7 @@ func TestPlanOfBackNamesTheVersion(t *testing.T) {
 	if p.Version == nil || p.Version.Plan != digests[1] || p.Version.By == "" {
 		t.Fatalf("the version is %+v; the plans were %q", p.Version, digests)
 	}
-	if first := p.Lines[0]; !strings.Contains(first, p.Version.Time()) || !strings.HasSuffix(first, digests[1]) {
+	if first := p.Lines[0]; !strings.Contains(first.String(), p.Version.Time()) || !strings.HasSuffix(first.String(), digests[1]) {
 		t.Errorf("the plan begins with %q", first)
 	}
 	p = d.gatewayPlan(api.PlanQuery{Back: true, Release: 1})
@@ -193,7 +195,7 @@ func TestStoredStatesAreNotKnown(t *testing.T) {
 		t.Errorf("the plan: %+v", p)
 	}
 	d.Open()
-	d.Must(c.AwaitAgents(soon(t), func(string) {}))
+	d.Must(c.AwaitAgents(soon(t), func(i18n.Text) {}))
 	if started, all := d.Status().Started(); started != all {
 		t.Errorf("after its agent was heard: %+v", d.Status())
 	}

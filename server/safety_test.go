@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
@@ -194,7 +195,7 @@ func TestNoApprovalAppliesABlockedPlan(t *testing.T) {
 		d := prepare(t, ordinary)
 		d.blockers = []string{"the machines cannot reach each other"}
 		p := d.serve().plan()
-		if !slices.Equal(p.Blockers, d.blockers) {
+		if !slices.Equal(i18n.Strings(p.Blockers), d.blockers) {
 			t.Errorf("the plan has the barriers %q", p.Blockers)
 		}
 		d.refused(http.StatusConflict, "blocked", "POST /v1/apply")

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
@@ -117,7 +118,7 @@ func TestRefusalsOfTheManager(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "absolute path") {
 		t.Errorf("a relative folder: %v", err)
 	}
-	_, err = c.Apply(soon(t), api.ApplyRequest{Approval: api.Approval{Digest: "0123456789abcdef"}}, func(string) {})
+	_, err = c.Apply(soon(t), api.ApplyRequest{Approval: api.Approval{Digest: "0123456789abcdef"}}, func(i18n.Text) {})
 	if !errors.Is(err, api.ErrOtherPlan) || !strings.Contains(err.Error(), api.ErrOtherPlan.Error()) {
 		t.Errorf("another digest: %v", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -78,7 +79,7 @@ func (rs *runs) confirmLeave(then func()) {
 		keep.Title = "Close: it keeps running"
 	}
 	c.Options = []pane.Action{keep, stay}
-	if costs := rs.lab.View().Waiting().Costs(); costs != "" {
+	if costs := present.Costs(rs.lab.View().Waiting()).String(); costs != "" {
 		c.Lines = []string{costs}
 	}
 	if !rs.inEnvironment() {

@@ -128,7 +128,7 @@ func TestPlansAreFrench(t *testing.T) {
 					kinds[step.Kind] = true
 				}
 				for _, line := range p.Lines() {
-					for _, text := range strings.Split(line, "  ")[1:] {
+					for _, text := range strings.Split(line.String(), "  ")[1:] {
 						texts[strings.TrimSpace(text)] = true
 					}
 				}

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
@@ -159,7 +161,7 @@ func (rs *runs) confirmPlan(p live.Plan, given consent) {
 	if p.Ordered {
 		lines = rs.rolloutLines(p)
 	}
-	lines = append(p.Timeline.Visitor.Lines(), lines...)
+	lines = append(planline.Strings(present.Visitor(p.Timeline.Visitor)), lines...)
 	if len(given.written) > 0 {
 		lines = slices.Concat([]string{"Saved, even if you cancel: " + strings.Join(given.written, ", "), ""}, lines)
 	}
@@ -176,7 +178,7 @@ func (rs *runs) confirmPlan(p live.Plan, given consent) {
 	if p.Doable == 0 {
 		closes := []pane.Action{act("plan.close", "esc", "Close", "", func() {})}
 		title := "This cannot be changed while it runs"
-		if slices.ContainsFunc(p.Steps, func(line string) bool { return strings.HasPrefix(line, api.Refusal) }) {
+		if slices.ContainsFunc(p.Steps, func(line string) bool { return strings.HasPrefix(line, "refused: ") }) {
 			title = "This plan is refused: no step is done"
 		}
 		rs.do(pane.Choose{Title: title, Lines: lines, Options: closes})

@@ -9,7 +9,9 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -176,7 +178,7 @@ func (rs *runs) showOpen() {
 func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
 	d.Steps, d.Remarks = p.Steps, max(len(p.Steps)-p.Doable, 0)
-	d.Rehearsal = append(p.Timeline.Visitor.Lines(), p.Rehearsal...)
+	d.Rehearsal = append(planline.Strings(present.Visitor(p.Timeline.Visitor)), p.Rehearsal...)
 	d.Faults, d.Timeline, d.Conflict = p.Faults, p.Timeline, p.Conflict
 	if err != nil {
 		d.Off = properties.Message(err, rs.cfg.Language)

@@ -13,7 +13,9 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	envfile "github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui"
@@ -36,7 +38,7 @@ func looks() live.Preflight {
 			{
 				Lab: "bench", Title: "Processes of this host, simulated recipes",
 				Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}},
-				Steps: steps, Rehearsal: api.Rehearsal{Lasts: 17e9, New: true, Profiled: true}.Lines(),
+				Steps: steps, Rehearsal: planline.Strings(present.Rehearsal(api.Rehearsal{Lasts: 17e9, New: true, Profiled: true})),
 			},
 			{Lab: "containers", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 		},
@@ -329,7 +331,7 @@ func TestNotesOfAnEnvironmentInFrench(t *testing.T) {
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{{Lab: "staging", Steps: []string{
 				"this replaces rollout 1, which is running",
-				api.Refusal + "the published ports of /front cannot change while it is deployed; " +
+				"refused: " + "the published ports of /front cannot change while it is deployed; " +
 					"to replace the machine, with its disk and address, run this in the folder of the application, " +
 					"then push again: " + undeploy,
 			}}}}, nil

@@ -8,6 +8,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -188,7 +190,7 @@ func (rs *runs) outcome(v *live.View, o whatif.Outcome) []string {
 	if !o.Settled {
 		lines[0] = fmt.Sprintf("Now %d of %d are started, then %d of %d; it still goes on after %s.", started, len(v.Statuses), o.Started, o.Of, span(whatif.Longest))
 	}
-	lines = append(append(lines, o.Visitor.Lines()...), "")
+	lines = append(append(lines, planline.Strings(present.Visitor(o.Visitor))...), "")
 	longest := 0
 	for _, e := range o.Effects {
 		longest = max(longest, cell.Width(e.Path))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -51,14 +52,14 @@ func (t *test) inContainers(ctx context.Context) error {
 	}
 	r := &run{Deployment: d, app: t.app, keep: t.Keep, reported: map[string]time.Time{}}
 	q := api.ManagerRequest{Choices: api.Choices{Recipes: api.Run, Machines: "containers"}}
-	if _, err = r.Manage(always, q, ignore); err == nil {
+	if _, err = r.Manage(always, q, func(t i18n.Text) { ignore(t.String()) }); err == nil {
 		go r.events.follow(always, r.Client)
 		t.steps(ctx, r.steps()...)
 	}
 	if t.Deployed = t.keeps(); t.Deployed {
 		return err
 	}
-	_, left := r.Remove(always, api.RemovalRequest{Volumes: true}, ignore)
+	_, left := r.Remove(always, api.RemovalRequest{Volumes: true}, func(t i18n.Text) { ignore(t.String()) })
 	if t.Deployed = left != nil && !errors.Is(left, api.ErrNoDeployment); t.Deployed {
 		return errors.Join(err, fmt.Errorf("remove the machines: %w", left))
 	}
@@ -98,10 +99,10 @@ func (r *run) apply(ctx context.Context) error {
 		return err
 	}
 	if r.plans = append(r.plans, p); len(p.Refused) > 0 {
-		return &failure{"the plan cannot be applied", p.Refused}
+		return &failure{"the plan cannot be applied", i18n.Strings(p.Refused)}
 	}
 	return r.await(ctx, func(ctx context.Context) error {
-		_, err := r.Apply(ctx, q, ignore)
+		_, err := r.Apply(ctx, q, func(t i18n.Text) { ignore(t.String()) })
 		return err
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/platform/process"
@@ -28,14 +29,14 @@ func startProcesses(t *testing.T) *client.Client {
 	}
 	c, disconnect := g.Connect()
 	t.Cleanup(func() {
-		_, err := c.Remove(context.WithoutCancel(t.Context()), api.RemovalRequest{}, func(string) {})
+		_, err := c.Remove(context.WithoutCancel(t.Context()), api.RemovalRequest{}, func(i18n.Text) {})
 		if err := errors.Join(err, disconnect()); err != nil {
 			t.Error(err)
 		}
 	})
 	q := api.ManagerRequest{Choices: api.Choices{Machines: process.Kind}, Attached: true}
-	if _, err = c.Manage(t.Context(), q, func(string) {}); err == nil {
-		_, err = c.Apply(t.Context(), api.ApplyRequest{Started: true}, func(string) {})
+	if _, err = c.Manage(t.Context(), q, func(i18n.Text) {}); err == nil {
+		_, err = c.Apply(t.Context(), api.ApplyRequest{Started: true}, func(i18n.Text) {})
 	}
 	if err != nil {
 		t.Fatal(err)

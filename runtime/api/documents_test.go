@@ -127,7 +127,7 @@ func meaning(k ErrorKind) string {
 		ErrOldManager.Code:   "the manager is an older version that lacks this request",
 		ErrEnded.Code:        "the manager ended before its response did",
 		ErrUnresponsive.Code: "the manager does not react",
-	}[k.Code], k.Message)
+	}[k.Code], k.Message.String())
 }
 
 // headers returns a parameter for each field of Caller: the header that changes with that field.

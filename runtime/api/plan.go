@@ -1,13 +1,12 @@
 package api
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/status"
 )
@@ -28,20 +27,23 @@ type PlanQuery struct {
 
 // Plan lists what brings a deployment to the state of its files, and what a user must give or allow for that.
 type Plan struct {
-	App      string    `json:"app"`   // the name of the application
-	New      bool      `json:"new"`   // nothing is deployed so far
-	Empty    bool      `json:"empty"` // the deployment is up to date
-	Kept     int       `json:"kept"`  // how many instances do not change
-	Steps    []Step    `json:"steps"`
-	Refused  []string  `json:"refused"`            // changes of the files that cannot be applied
-	Uses     []string  `json:"uses,omitempty"`     // how the files use the host of the manager, as text
-	Lines    []string  `json:"lines,omitempty"`    // the steps and notes for users
-	Destroys int       `json:"destroys,omitempty"` // how many steps stop something that runs
-	Digest   string    `json:"digest,omitempty"`   // identifies the steps and the files
-	Expenses *Expenses `json:"expenses,omitempty"` // what the machines of clouds cost
-	Notes    []string  `json:"notes,omitempty"`    // remarks about new machines, restarts and other deployments
-	Blockers []string  `json:"barriers,omitempty"` // why the steps would not work; then none is done
-	Unknown  []string  `json:"unknown,omitempty"`  // the machines of which it assumes the last known state
+	App      string      `json:"app"`   // the name of the application
+	New      bool        `json:"new"`   // nothing is deployed so far
+	Empty    bool        `json:"empty"` // the deployment is up to date
+	Kept     int         `json:"kept"`  // how many instances do not change
+	Steps    []Step      `json:"steps"`
+	Refused  []i18n.Text `json:"refused"`            // changes of the files that cannot be applied
+	Uses     []i18n.Text `json:"uses,omitempty"`     // how the files use the host of the manager, as text
+	English  []string    `json:"lines,omitempty"`    // the texts of the entries
+	Destroys int         `json:"destroys,omitempty"` // how many steps stop something that runs
+	Digest   string      `json:"digest,omitempty"`   // identifies the steps and the files
+	Expenses *Expenses   `json:"expenses,omitempty"` // what the machines of clouds cost
+	Notes    []i18n.Text `json:"notes,omitempty"`    // remarks about new machines, restarts and other deployments
+	Blockers []i18n.Text `json:"barriers,omitempty"` // why the steps would not work; then none is done
+	Unknown  []string    `json:"unknown,omitempty"`  // the machines of which it assumes the last known state
+
+	// Lines are the steps and notes for users, with their kinds.
+	Lines []planline.Line `json:"entries,omitempty"`
 
 	LosesData bool `json:"losesData,omitempty"` // a step can lose data; its loss says why
 
@@ -72,14 +74,8 @@ type Plan struct {
 	Conflict *Conflict `json:"conflict,omitempty"`
 }
 
-// Refusal begins the lines of a plan that say why none of its steps is done.
-const Refusal = "refused: "
-
-// stepLine matches the sign or the number of a step. Earlier managers follow the number by "[".
-var stepLine = regexp.MustCompile(`^([-+~] |\d+ [ \[])`)
-
-// IsStep reports whether a line of a plan is a step that can be done.
-func IsStep(line string) bool { return stepLine.MatchString(line) }
+// SetLines sets the lines, also for clients that read only their English.
+func (p *Plan) SetLines(lines []planline.Line) { p.Lines, p.English = lines, planline.Strings(lines) }
 
 // Is returns ErrOtherPlan if the plan has another digest. "" stands for any plan.
 func (p Plan) Is(digest string) error {
@@ -87,18 +83,18 @@ func (p Plan) Is(digest string) error {
 		return nil
 	}
 	other := ErrOtherPlan.With("digest", p.Digest)
-	return fmt.Errorf("apply the plan %s: the plan is %s now: %w", digest, p.Digest, other)
+	return i18n.Errorf("apply the plan %s: the plan is %s now: %w", digest, p.Digest, other)
 }
 
 // NoInstances blocks files without instances while something runs, because they are rarely meant.
-const NoInstances = "the files have no instance at all: check instance-entry-point in the descriptor, " +
+const NoInstances i18n.Text = "the files have no instance at all: check instance-entry-point in the descriptor, " +
 	"and its file; to remove everything, use roboconf down"
 
 // Blocked returns ErrBlocked if no step is done, because new machines cannot be created, nothing would be left, or an
 // invariant would be broken.
 func (p Plan) Blocked() error {
 	why := p.Blockers
-	if slices.Contains(why, NoInstances) {
+	if planline.HasTopic(p.Lines, planline.NoInstances) {
 		return ErrBlocked.Errorf(NoInstances)
 	}
 	if p.Expenses != nil {
@@ -107,14 +103,17 @@ func (p Plan) Blocked() error {
 	if len(why) == 0 {
 		return nil
 	}
-	return ErrBlocked.Errorf("the plan is refused: %s", strings.Join(why, "; "))
+	return ErrBlocked.Errorf("the plan is refused: %s", i18n.Join("; ", why...))
 }
 
+// RestartsManager reports whether the manager is restarted for the plan. A newer program alone is no reason.
+func (p Plan) RestartsManager() bool { return p.Retargeted || p.Outdated && (!p.Empty || p.Settings) }
+
 // Losses returns a line for each step that can lose data.
-func (p Plan) Losses() (lines []string) {
+func (p Plan) Losses() (lines []i18n.Text) {
 	for _, s := range p.Steps {
 		if s.Loss != "" {
-			lines = append(lines, s.Path+": "+s.Loss)
+			lines = append(lines, i18n.Textf("%s: %s", s.Path, s.Loss))
 		}
 	}
 	return lines
@@ -155,8 +154,9 @@ type ApplyRequest struct {
 type ApplyPart struct {
 	Plan      *Plan      `json:"plan,omitempty"`      // the plan, in the first value
 	Release   int        `json:"release,omitempty"`   // the number of the release, once its rollout is stored
-	Text      string     `json:"text,omitempty"`      // a text about the progress
-	Other     string     `json:"other,omitempty"`     // a text before the error for another digest
+	Text      i18n.Text  `json:"text,omitempty"`      // a text about the progress
+	Kind      PartKind   `json:"kind,omitempty"`      // what the text reports: upgraded, gate, waiting or failure
+	Other     i18n.Text  `json:"other,omitempty"`     // a text before the error for another digest
 	Waiting   *Waiting   `json:"waiting,omitempty"`   // what the machines of an environment wait for, each second
 	Stuck     bool       `json:"stuck,omitempty"`     // the rollout cannot go on, or not everything is started
 	Status    *Status    `json:"status,omitempty"`    // the status when it is stuck, if the way back follows
@@ -166,29 +166,40 @@ type ApplyPart struct {
 	Revision  uint64     `json:"revision,omitempty"`  // comes last, if it was requested
 }
 
+// PartKind is what the text of an ApplyPart reports.
+type PartKind string
+
+// The kinds of progress.
+const (
+	PartUpgraded PartKind = "upgraded" // a batch of instances is upgraded
+	PartGate     PartKind = "gate"     // the rollout is at a gate, and a user can promote it
+	PartWaiting  PartKind = "waiting"  // what the rollout waits for
+	PartFailure  PartKind = "failure"  // why it does not go on
+)
+
 // Expenses are what the machines of clouds cost and take.
 type Expenses struct {
 	Bill price.Bill `json:"bill"`
 	// Limits says how much of each quota is used and needed.
-	Limits []string `json:"limits,omitempty"`
+	Limits []i18n.Text `json:"limits,omitempty"`
 	// Ample are those of Limits that stay far from their limit. The lines of a plan leave them out.
-	Ample []string `json:"ample,omitempty"`
+	Ample []i18n.Text `json:"ample,omitempty"`
 	// Refused says why the machines cannot be created: a quota or the budget.
-	Refused []string `json:"refused,omitempty"`
-	Unread  []string `json:"unread,omitempty"`  // warnings about quotas that could not be read
-	Warning string   `json:"warning,omitempty"` // the budget is nearly used, or may be
+	Refused []i18n.Text `json:"refused,omitempty"`
+	Unread  []i18n.Text `json:"unread,omitempty"`  // warnings about quotas that could not be read
+	Warning i18n.Text   `json:"warning,omitempty"` // the budget is nearly used, or may be
 	// Elastic is the worst case of the rules that add machines.
-	Elastic string `json:"elastic,omitempty"`
+	Elastic i18n.Text `json:"elastic,omitempty"`
 }
 
 // Step is one step.
 type Step struct {
-	Do      string `json:"do"`             // the kind of the step, such as start
-	Path    string `json:"path,omitempty"` // the path of its instance
-	Detail  string `json:"detail,omitempty"`
-	Reason  string `json:"reason"`            // why it is needed
-	Destroy bool   `json:"destroy,omitempty"` // it stops something that runs
-	Loss    string `json:"loss,omitempty"`    // why it can lose data, if it can
+	Do      string    `json:"do"`             // the kind of the step, such as start
+	Path    string    `json:"path,omitempty"` // the path of its instance
+	Detail  i18n.Text `json:"detail,omitempty"`
+	Reason  i18n.Text `json:"reason"`            // why it is needed
+	Destroy bool      `json:"destroy,omitempty"` // it stops something that runs
+	Loss    i18n.Text `json:"loss,omitempty"`    // why it can lose data, if it can
 	// Price is that of the machine of a cloud that the step creates.
 	Price *price.Bill `json:"price,omitempty"`
 }
@@ -203,15 +214,3 @@ type AppVersion struct {
 
 // Time returns when the files were applied, for users.
 func (v AppVersion) Time() string { return v.Applied.Local().Format(time.DateTime) }
-
-// Note returns the line of a plan that returns to the version.
-func (v AppVersion) Note() string {
-	text := fmt.Sprintf("this returns to release %d, the version of %s", v.Release, v.Time())
-	if v.Plan == "" {
-		return text
-	}
-	return fmt.Sprintf("%s, applied by %s with the plan %s", text, v.By, v.Plan)
-}
-
-// KeepsDescription follows the path of a machine in the line of a plan that says that it differs from the files.
-const KeepsDescription = " keeps the packages and volumes that it was created with"

@@ -2,9 +2,9 @@ package api
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plan/visit"
 )
 
@@ -35,10 +35,10 @@ type Rehearsal struct {
 	// are those of phases, and Steps has an entry for each phase.
 	Phases       []RehearsedPhase `json:"phases,omitempty"`
 	Serving      []Series         `json:"serving,omitempty"`      // the types that change, stop, or have a minimum
-	Held         []string         `json:"held,omitempty"`         // the invariants that no step breaks, for users
-	BrokenBefore []string         `json:"brokenBefore,omitempty"` // the invariants that do not hold at the start
+	Held         []i18n.Text      `json:"held,omitempty"`         // the invariants that no step breaks, for users
+	BrokenBefore []i18n.Text      `json:"brokenBefore,omitempty"` // the invariants that do not hold at the start
 	Violations   []Violation      `json:"violations,omitempty"`   // the first one of each invariant
-	Unfinished   string           `json:"unfinished,omitempty"`   // why the rollout does not end, even without a fault
+	Unfinished   i18n.Text        `json:"unfinished,omitempty"`   // why the rollout does not end, even without a fault
 	Promotions   int              `json:"promotions,omitempty"`   // how many gates wait for a user
 	Faults       int              `json:"faults,omitempty"`       // how many faults were tried
 	Skipped      []Trial          `json:"skipped,omitempty"`      // the faults that were not tried, to save time
@@ -103,101 +103,6 @@ type UnsafeStep struct {
 	Other  []string   `json:"other"` // instances with another state at the end
 }
 
-// Lines returns what users will notice: what does not start, what stops, what is lost, how long it takes.
-func (r Rehearsal) Lines() (lines []string) {
-	if r.Abandoned {
-		return []string{"! not simulated, because that takes too long"}
-	}
-	if r.Started < r.Of {
-		lines = append(lines, fmt.Sprintf("! at the end only %d of %d instances are started", r.Started, r.Of))
-	}
-	if r.Phases == nil { // otherwise instances take turns, and the gaps say more
-		lines = append(lines, r.outageLines()...)
-	}
-	for _, l := range r.Losses {
-		lines = append(lines, fmt.Sprintf("! step %d may lose the data of %s for good", l.Number, l.Path))
-	}
-	if r.Losses == nil && r.Lost > 0 { // an earlier manager knows only the first one
-		lines = append(lines, fmt.Sprintf("! from step %d on, data may be lost for good", r.Lost))
-	}
-	if r.Phases != nil {
-		return append(lines, r.phaseLines()...)
-	}
-	if lines == nil && !r.New && (r.Visitor == nil || !r.Visitor.Interrupted) {
-		lines = []string{"nothing that runs is stopped"}
-	}
-	takes := "takes about " + span(r.Lasts)
-	if r.Back > 0 {
-		takes += ", the way back " + span(r.Back)
-	}
-	switch {
-	case r.Lasts == 0:
-		return lines
-	case r.Profiled:
-		return append(lines, takes+"; times are those of the profile")
-	case r.New: // machines and packages take minutes, where a guess has seconds
-		return lines
-	}
-	return append(lines, takes+"; times are guesses, see roboconf calibrate")
-}
-
-// outageLines returns a line for each length of an outage. The shortest ones share a line.
-func (r Rehearsal) outageLines() (lines []string) {
-	const most = 4
-	for rest := r.Outages; len(rest) > 0; {
-		lasts, format := span(rest[0].Lasts), "stops for about %s: %s"
-		n := slices.IndexFunc(rest, func(o Outage) bool { return span(o.Lasts) != lasts })
-		if n > 0 && len(lines) == most-1 {
-			n, format = -1, "stops for up to %s: %s"
-		}
-		if n < 0 {
-			n = len(rest)
-		}
-		var paths []string
-		for _, o := range rest[:n] {
-			paths = append(paths, o.Path)
-		}
-		lines, rest = append(lines, fmt.Sprintf(format, lasts, Few(paths))), rest[n:]
-	}
-	for _, s := range r.Steps {
-		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an earlier manager only counts them
-			const format = "step %d stops %d of %d instances for about %s"
-			lines = append(lines, fmt.Sprintf(format, s.Number, s.Kept-s.Healthy, s.Kept, span(s.Lasts)))
-		}
-	}
-	return lines
-}
-
-// FaultLines says what to check if the network, an agent or the manager fails during the plan.
-func (r Rehearsal) FaultLines() (lines []string) {
-	for _, u := range r.Unsafe {
-		fault := u.Fault.words()
-		if !r.New {
-			fault += fmt.Sprintf(" at step %d", u.Number)
-		}
-		lines = append(lines, fmt.Sprintf("if %s, check %s", fault, Few(u.Other)))
-	}
-	for _, t := range r.Skipped {
-		lines = append(lines, fmt.Sprintf("not tried: %s at step %d (%s)", t.Fault.words(), t.Number, t.Kind))
-	}
-	switch {
-	case r.Untried > 0:
-		return append(lines, fmt.Sprintf("steps that were not tried, to save time: %d", r.Untried))
-	case lines == nil && !r.Abandoned:
-		return []string{"if network, agents or manager fail for a minute, the result is the same"}
-	}
-	return lines
-}
-
-// span formats a simulated duration no more exactly than it is known.
-func span(s Span) string {
-	d := max(time.Duration(s), time.Second)
-	if d < 2*time.Minute {
-		return fmt.Sprintf("%.0fs", d.Seconds())
-	}
-	return fmt.Sprintf("%.0f min", d.Minutes())
-}
-
 // TrialFault is what goes wrong during a step.
 type TrialFault string
 
@@ -210,10 +115,3 @@ const (
 	StartFault   TrialFault = "start"   // the next start recipe fails
 	LinkFault    TrialFault = "link"    // the messages of the machines of the step are delayed
 )
-
-func (f TrialFault) words() string {
-	return map[TrialFault]string{
-		NetworkFault: "the network is cut", AgentFault: "an agent is killed", ManagerFault: "the manager is killed",
-		MachineFault: "a machine dies", StartFault: "a start fails", LinkFault: "a link is slow",
-	}[f]
-}

@@ -1,9 +1,9 @@
 package api
 
 import (
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/status"
 )
 
@@ -15,12 +15,12 @@ type Release struct {
 	Plan    string    `json:"plan,omitempty"`    // the digest of the plan that applied it last
 	Version string    `json:"version,omitempty"` // the version in the descriptor of the application
 	// Changes are the first files that differ from the release before it, and Changed is the number of all.
-	Changes []string `json:"changes,omitempty"`
-	Changed int      `json:"changed,omitempty"`
-	Returns int      `json:"returns,omitempty"` // the release whose files it returns to
-	Result  Result   `json:"result"`            // pending, good, applied, failed, aborted or replaced
-	Reason  string   `json:"reason,omitempty"`  // why it failed, or why a gate aborted it
-	Current bool     `json:"current,omitempty"` // it is the last one, which the deployment should run
+	Changes []string  `json:"changes,omitempty"`
+	Changed int       `json:"changed,omitempty"`
+	Returns int       `json:"returns,omitempty"` // the release whose files it returns to
+	Result  Result    `json:"result"`            // pending, good, applied, failed, aborted or replaced
+	Reason  i18n.Text `json:"reason,omitempty"`  // why it failed, or why a gate aborted it
+	Current bool      `json:"current,omitempty"` // it is the last one, which the deployment should run
 	// Rollout is its rollout, while that is open.
 	Rollout *status.RolloutStatus `json:"rollout,omitempty"`
 }
@@ -44,12 +44,15 @@ type ReleaseName struct {
 	Version string `json:"version,omitempty"` // the version in the descriptor of the application
 }
 
-// String returns a text such as "release 3 (1.2)".
-func (n ReleaseName) String() string {
+// String returns the name in English.
+func (n ReleaseName) String() string { return n.Words().String() }
+
+// Words returns a text such as "release 3 (1.2)".
+func (n ReleaseName) Words() i18n.Text {
 	if n.Version == "" {
-		return fmt.Sprintf("release %d", n.Number)
+		return i18n.Textf("release %d", n.Number)
 	}
-	return fmt.Sprintf("release %d (%s)", n.Number, n.Version)
+	return i18n.Textf("release %d (%s)", n.Number, n.Version)
 }
 
 // Name returns the name of the release.
@@ -60,6 +63,3 @@ type RolloutQuery struct {
 	Release int  `json:"release,omitempty"` // its number; 0 for the current one
 	Started bool `json:"started,omitempty"` // after the rollout, wait until everything is started
 }
-
-// AtGate is part of the text about the progress of a rollout that a user can promote.
-const AtGate = " is at a gate: "

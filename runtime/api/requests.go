@@ -2,12 +2,11 @@ package api
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/operation"
 )
@@ -81,7 +80,7 @@ func RequestFor(op operation.Op) (OperationRequest, error) {
 	case operation.RunCommand:
 		return OperationRequest{Execute: new(Execution(op))}, nil
 	}
-	return OperationRequest{}, cmp.Or(err, fmt.Errorf("%s: the API has no request for this operation", words))
+	return OperationRequest{}, cmp.Or(err, i18n.Errorf("%s: the API has no request for this operation", words))
 }
 
 // Op is the inverse of RequestFor.
@@ -90,11 +89,11 @@ func (q OperationRequest) Op() (operation.Op, error) {
 	case q.Add == nil && q.Execute == nil:
 		return operation.Read(q.Operation)
 	case q.Operation != "" || q.Add != nil && q.Execute != nil:
-		return nil, errors.New("give only one of operation, add and execute")
+		return nil, i18n.Errorf("give only one of operation, add and execute")
 	case q.Execute != nil:
 		return operation.RunCommand(*q.Execute), nil
 	case hasNull(q.Add.Instance):
-		return nil, errors.New("add: an instance is missing")
+		return nil, i18n.Errorf("add: an instance is missing")
 	}
 	return operation.Add{Parent: q.Add.Parent, Instance: q.Add.Instance}, nil
 }
@@ -129,8 +128,8 @@ type ManagerRequest struct {
 
 // ManagerPart is a part of the response to a ManagerRequest: one of its fields.
 type ManagerPart struct {
-	Text    string `json:"text,omitempty"`    // a text about the progress
-	Started bool   `json:"started,omitempty"` // a manager was started for this request
+	Text    i18n.Text `json:"text,omitempty"`    // a text about the progress
+	Started bool      `json:"started,omitempty"` // a manager was started for this request
 }
 
 // RemovalRequest says how an application is removed.
@@ -141,8 +140,8 @@ type RemovalRequest struct {
 
 // RemovalPart is a part of the response to a RemovalRequest: one of its fields.
 type RemovalPart struct {
-	Text    string   `json:"text,omitempty"`    // a text about the progress
-	Removed *Removal `json:"removed,omitempty"` // what was removed, in the last value
+	Text    i18n.Text `json:"text,omitempty"`    // a text about the progress
+	Removed *Removal  `json:"removed,omitempty"` // what was removed, in the last value
 }
 
 // Removal describes an application that was removed.

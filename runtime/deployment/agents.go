@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -80,17 +80,17 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		switch decided[at] = need != ""; {
 		case need != "" && canUpgrade:
 			c.oldAgents = append(c.oldAgents, at)
-			c.Notes = append(c.Notes, fmt.Sprintf("~ upgrade the agent of %s first, which stops nothing: %s needs %s", at, path, need))
+			c.Notes = append(c.Notes, planline.Preparationf("upgrade the agent of %s first, which stops nothing: %s needs %s", at, path, need))
 		case need != "":
-			c.Blockers = append(c.Blockers, fmt.Sprintf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
+			c.Blockers = append(c.Blockers, i18n.Textf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
 				"release; undeploy %[3]s first, then this plan creates it with a new agent", path, need, at))
 		case skipsDrain:
 			undrained = append(undrained, path)
 		}
 	}
 	if undrained != nil {
-		c.Notes = append(c.Notes, "! agents of an earlier release only stop and start, "+
-			"without draining or deploying again: "+strings.Join(undrained, ", "))
+		c.Notes = append(c.Notes, planline.Warningf("agents of an earlier release only stop and start, "+
+			"without draining or deploying again: %s", strings.Join(undrained, ", ")))
 	}
 }
 

@@ -11,8 +11,10 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -112,7 +114,7 @@ func TestPlanWithOldAgents(t *testing.T) {
 		for canUpgrade, want := range map[bool]string{true: tt.upgrades, false: tt.refuses} {
 			c := Plan{from: files, Diff: plan.Plan{Steps: tt.steps}}
 			checkAgents(&c, api.App{Statuses: []manager.Status{tt.machine}}, canUpgrade)
-			said := strings.Join(slices.Concat(c.Notes, c.refusals()), "\n")
+			said := strings.Join(planline.Strings(slices.Concat(c.Notes, c.refusals())), "\n")
 			if !strings.Contains(said, want) || want == "" && said != "" || canUpgrade && c.refuse() != nil ||
 				(len(c.oldAgents) == 1) != (canUpgrade && want != "") {
 				t.Errorf("%s, can upgrade %t: %q, upgrades %q; want %q", name, canUpgrade, said, c.oldAgents, want)
@@ -167,7 +169,7 @@ func TestRulesThatNeedValuesOfOldAgents(t *testing.T) {
 		checkAgents(&hosts, app, true)
 		checkAgents(&containers, app, false)
 		want := strings.Fields(tt.machines)
-		refused := strings.Count(strings.Join(containers.Blockers, "\n"), "values for rule web")
+		refused := strings.Count(strings.Join(i18n.Strings(containers.Blockers), "\n"), "values for rule web")
 		if !slices.Equal(hosts.oldAgents, want) || refused != len(want) {
 			t.Errorf("%+v: upgrades %q, refuses %q", tt, hosts.oldAgents, containers.Blockers)
 		}

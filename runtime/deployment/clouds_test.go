@@ -348,7 +348,7 @@ func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 	edit(t, file, "handler = docker", "handler = docker\nmachine.ports = 8080:80")
 	s, err := Open(soon(t), o)
 	if err == nil {
-		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(i18n.Text) {})
+		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(api.ApplyPart) {})
 	}
 	if err == nil {
 		err = s.manager.Wait(soon(t), s.Name, func(a managerd.App) bool { st, _ := a.Status("/vm"); return st.SetupFailed })
@@ -364,7 +364,7 @@ func TestChangedPortsOfAComponentRefuseThePlan(t *testing.T) {
 		edit(t, file, was, tt.ports)
 		was = tt.ports
 		p, err := s.Plan(soon(t))
-		if err != nil || strings.Contains(strings.Join(p.Blockers, "\n"), "ports of /vm cannot change") != tt.refused {
+		if err != nil || strings.Contains(strings.Join(i18n.Strings(p.Blockers), "\n"), "ports of /vm cannot change") != tt.refused {
 			t.Errorf("%s: %q, %v", tt.ports, p.Blockers, err)
 		}
 	}

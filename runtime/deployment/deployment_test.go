@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
@@ -144,7 +145,7 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 	s, _ := up(t, o)
 	edit(t, filepath.Join(o.Source, "descriptor", "application.properties"), "version = 1.0", "version = 2.0")
 	c, err := s.Plan(soon(t))
-	if lines := strings.Join(c.Lines(), "\n"); err != nil || len(c.Diff.Steps) != 1 || !strings.Contains(lines, "move to Hello - 2.0") {
+	if lines := strings.Join(planline.Strings(c.Lines()), "\n"); err != nil || len(c.Diff.Steps) != 1 || !strings.Contains(lines, "move to Hello - 2.0") {
 		t.Fatalf("the plan is %q, %v", lines, err)
 	}
 	if err := s.Apply(soon(t), c); err != nil {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -43,7 +43,7 @@ func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.Ap
 }
 
 // keptNotes names the machines of clouds and hosts whose packages or volumes differ from the files.
-func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []string) {
+func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []planline.Line) {
 	if !f.Platform().Remote {
 		return nil
 	}
@@ -53,8 +53,9 @@ func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []stri
 		was, is := described(requested), described(m.Properties)
 		same := was[target.PackagesKey] == is[target.PackagesKey] && was[target.VolumesKey] == is[target.VolumesKey]
 		if known && st.MachineID != "" && st.Component == m.Component && !same {
-			notes = append(notes, fmt.Sprintf("! %s%s; to replace the machine, run %s, then push again",
-				m.Path, api.KeepsDescription, f.undeployCommand(m.Path)))
+			notes = append(notes, planline.Warningf("%s keeps the packages and volumes that it was created with; "+
+				"to replace the machine, run %s, then push again",
+				m.Path, f.undeployCommand(m.Path)).About(planline.MachineDiffers))
 		}
 	}
 	return notes

@@ -7,7 +7,9 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/price"
@@ -24,31 +26,31 @@ func (c Plan) priceOf(kind plan.Kind, path string) *price.Bill {
 }
 
 // priced adds a price to the line of a step.
-func priced(line string, b *price.Bill) string {
+func priced(line planline.Line, b *price.Bill) planline.Line {
 	if b == nil {
 		return line
 	}
-	return line + "  " + b.Sum()
+	return line.With(i18n.Pending(b.Sum()))
 }
 
 // expenseLines says what the machines cost, and which limits they come near.
-func (c Plan) expenseLines() (lines []string) {
+func (c Plan) expenseLines() (lines []i18n.Text) {
 	e := c.Expenses
 	if e == nil {
 		return nil
 	}
-	lines = []string{e.Bill.Until(c.left)}
+	lines = []i18n.Text{i18n.Pending(e.Bill.Until(c.left))}
 	if e.Bill.Unknown > 0 {
 		lines = append(lines, c.priceAdvice...)
 	}
-	lines = slices.Concat(lines, []string{e.Warning, e.Elastic}, e.Limits, e.Unread)
-	return slices.DeleteFunc(lines, func(line string) bool {
+	lines = slices.Concat(lines, []i18n.Text{e.Warning, e.Elastic}, e.Limits, e.Unread)
+	return slices.DeleteFunc(lines, func(line i18n.Text) bool {
 		return line == "" || slices.Contains(e.Ample, line) || slices.Contains(e.Refused, line)
 	})
 }
 
 // Costs returns what the machines that exist now cost, and how to get the prices that are missing.
-func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []string, err error) {
+func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, err error) {
 	estimator, billed := s.provider.(platform.Estimator)
 	if !billed {
 		return b, nil, nil
@@ -91,13 +93,13 @@ func (s *Running) RecentCosts(ctx context.Context) price.Bill {
 }
 
 // priceAdvice says how the clouds of the environment get prices.
-func (f *Record) priceAdvice(where platform.Provider) (lines []string) {
+func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
 	for _, p := range target.Each(f.Target) {
 		name := platform.HandlerOf(p)
 		if _, fetches := target.As[target.PriceFetcher](where.Handler(), p); fetches {
-			lines = appendNew(lines, []string{"to fetch prices, run roboconf env prices " + f.Environment})
+			lines = appendNew(lines, []i18n.Text{i18n.Textf("to fetch prices, run roboconf env prices %s", f.Environment)})
 		} else if about, _ := targetkeys.Find(name); about.IsCloud() {
-			lines = appendNew(lines, []string{"write the missing prices into " + config.Path(config.Prices, name)})
+			lines = appendNew(lines, []i18n.Text{i18n.Textf("write the missing prices into %s", config.Path(config.Prices, name))})
 		}
 	}
 	return lines
@@ -121,5 +123,5 @@ func (f *Record) timeLeft(first bool, now time.Time) (left time.Duration) {
 
 // refuse returns an error if new machines cannot be created.
 func (c Plan) refuse() error {
-	return api.Plan{Blockers: c.Blockers, Expenses: c.Expenses}.Blocked()
+	return api.Plan{Lines: c.refusals(), Blockers: c.Blockers, Expenses: c.Expenses}.Blocked()
 }

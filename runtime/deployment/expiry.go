@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -124,8 +125,8 @@ func expiryHint(source, name string) string {
 }
 
 // previewExpiry says in a plan how long new machines are needed, or that this time is over.
-func (f Record) previewExpiry(now time.Time) (notes, blockers []string) {
-	what := "then roboconf clean removes them"
+func (f Record) previewExpiry(now time.Time) (notes []planline.Line, blockers []i18n.Text) {
+	what := i18n.Text("then roboconf clean removes them")
 	if f.removesExpired() {
 		what = "then their manager removes them"
 	} else if f.Protected() {
@@ -134,11 +135,11 @@ func (f Record) previewExpiry(now time.Time) (notes, blockers []string) {
 	for _, at := range f.expiries() {
 		text := at.Local().Format("2006-01-02 15:04")
 		if !now.Before(at) {
-			blockers = append(blockers, fmt.Sprintf("the time of this environment ended at %s: "+
+			blockers = append(blockers, i18n.Textf("the time of this environment ended at %s: "+
 				"use roboconf destroy first, or change expires in the environment", text))
 			continue
 		}
-		notes = append(notes, fmt.Sprintf("machines expire at %s; %s", text, what))
+		notes = append(notes, planline.Notef("machines expire at %s; %s", text, what).About(planline.Expiry))
 	}
 	return notes, blockers
 }

@@ -51,7 +51,7 @@ func TestProtectedMachinesOutliveTheirEnd(t *testing.T) {
 	if err := writePrivate(f.path(protectedFile), nil); err != nil {
 		t.Fatal(err)
 	}
-	if notes, _ := f.previewExpiry(morning); f.removesExpired() || !strings.Contains(notes[0], "they stay") {
+	if notes, _ := f.previewExpiry(morning); f.removesExpired() || !strings.Contains(notes[0].String(), "they stay") {
 		t.Errorf("they are removed: %q", notes)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 )
@@ -103,7 +104,7 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 			if s.Values[image.KeyBuild] != "" {
 				key = image.KeyBuild
 			}
-			c.Blockers = append(c.Blockers, fmt.Sprintf("%s:%d: the key %s of %s needs containers, and these machines are none; "+
+			c.Blockers = append(c.Blockers, i18n.Textf("%s:%d: the key %s of %s needs containers, and these machines are none; "+
 				"use the lab with a container engine, Swarm or Kubernetes", s.File, s.Lines[key], key, component))
 		}
 	}
@@ -123,12 +124,11 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 		}
 	}
 	if len(ignored) > 0 {
-		c.Notes = append(c.Notes, "warning: these machines are no containers, and ignore "+
-			strings.Join(slices.Sorted(maps.Keys(ignored)), ", "))
+		c.Notes = append(c.Notes, planline.Notef("warning: these machines are no containers, and ignore %s",
+			strings.Join(slices.Sorted(maps.Keys(ignored)), ", ")))
 	}
 	if len(unseen) > 0 && len(t.Images) > 0 {
-		c.Blockers = append(c.Blockers, "the key volumes mounts "+api.Few(slices.Sorted(maps.Keys(unseen)))+
-			", but the engine is on another host; copy these files into the image, or use a named volume")
+		c.Blockers = append(c.Blockers, i18n.Textf("the key volumes mounts %s, but the engine is on another host; copy these files into the image, or use a named volume", api.Few(slices.Sorted(maps.Keys(unseen)))))
 	}
 }
 

@@ -14,7 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/platform/ssh"
 )
@@ -54,7 +56,7 @@ func TestPlanInspectsHosts(t *testing.T) {
 		o.Unadmitted = tt.unadmitted
 		o.Target = map[string]string{"handler": "embedded", "embedded.ip": host, "scp.keyfile": tt.key, "scp.disable.host.validation": "true"}
 		c, err := Preview(soon(t), o, release.Wanted{})
-		said := strings.Join(slices.Concat(c.refusals(), c.Notes), "\n")
+		said := strings.Join(planline.Strings(slices.Concat(c.refusals(), c.Notes)), "\n")
 		if err != nil || !strings.HasPrefix(said, tt.want) || (c.refuse() != nil) != strings.HasPrefix(tt.want, "refused") {
 			t.Errorf("%+v: %q, %v", tt, said, err)
 		}
@@ -91,7 +93,7 @@ func TestUserDataOfATarget(t *testing.T) {
 			wrong.Target["/vm "+key] = value
 		}
 		if changes, err := Preview(soon(t), wrong, release.Wanted{}); err != nil ||
-			!strings.Contains(strings.Join(changes.Blockers, ""), want) {
+			!strings.Contains(strings.Join(i18n.Strings(changes.Blockers), ""), want) {
 			t.Errorf("%s: %q, %v", keys, changes.Blockers, err)
 		}
 	}

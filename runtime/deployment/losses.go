@@ -2,11 +2,13 @@ package deployment
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -23,9 +25,9 @@ type written struct {
 }
 
 // findLosses marks the steps that can lose data. It returns notes about the files of replaced images.
-func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Plan, files release.Choice) []string {
+func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Plan, files release.Choice) []planline.Line {
 	images, disposable := map[string]written{}, f.disposable(files)
-	c.losses = map[int]string{}
+	c.losses = map[int]i18n.Text{}
 	for _, step := range c.Diff.Steps {
 		if step.Kind != plan.Undeploy || !step.Destroy { // no other step removes a disk or runs an undeploy recipe
 			continue
@@ -39,7 +41,7 @@ func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Pla
 		switch w, isImage := images[step.Path]; {
 		case st.Surge, i != nil && isDisposable(c.Before.Graph, i, disposable):
 		case isImage && i != nil && len(i.Children) == 1 && len(i.Children[0].Children) == 0:
-			c.losses[step.Number] = c.imageLoss(step.Path, w)
+			c.losses[step.Number] = i18n.Pending(c.imageLoss(step.Path, w))
 		case st.Machine:
 			c.losses[step.Number] = "the machine ends with its disk"
 		default:
@@ -50,7 +52,7 @@ func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Pla
 }
 
 // findMoves marks the restarts after which instances may use other data than before, and returns a note for each.
-func (c *Plan) findMoves(disposable []string) (notes []string) {
+func (c *Plan) findMoves(disposable []string) (notes []planline.Line) {
 	for _, step := range c.Diff.Steps {
 		start, _ := step.Op.(manager.StartAlone)
 		if step.Kind != plan.Restart && !start.Upgrade {
@@ -69,12 +71,12 @@ func (c *Plan) findMoves(disposable []string) (notes []string) {
 			before := model.EffectiveExports(c.Before.Graph, path, was, "")
 			name := movedValue(before, model.EffectiveExports(c.named.App.Graph, path, is, ""))
 			if name != "" {
-				c.losses[step.Number] = "with another " + name + " it does not have its present data"
-				notes = append(notes, fmt.Sprintf("! %s gets another %s; its present data are not moved there", path, name))
+				c.losses[step.Number] = i18n.Textf("with another %s it does not have its present data", name)
+				notes = append(notes, planline.Warningf("%s gets another %s; its present data are not moved there", path, name))
 			}
 		}
 	}
-	slices.Sort(notes)
+	slices.SortFunc(notes, func(a, b planline.Line) int { return strings.Compare(a.String(), b.String()) })
 	return slices.Compact(notes)
 }
 
@@ -148,23 +150,23 @@ func (c Plan) leftVolumes(path string) []string {
 }
 
 // writtenNotes names the files that the programs of replaced images have written outside of volumes.
-func writtenNotes(replaced []string, images map[string]written) (notes []string) {
+func writtenNotes(replaced []string, images map[string]written) (notes []planline.Line) {
 	var unknown []string
 	for _, path := range replaced {
 		switch w := images[path]; {
 		case w.unknown:
 			unknown = append(unknown, path)
 		case len(w.files) > 0 && w.moved:
-			notes = append(notes, fmt.Sprintf("the next %s gets what its program wrote: %s "+
+			notes = append(notes, planline.Notef("the next %s gets what its program wrote: %s "+
 				"(as *.old where the image has a newer file), and no copy can serve meanwhile; to share such files with other processes, "+
 				"or to keep them in a cluster: roboconf init --keep PATH", path, api.Few(w.files)))
 		case len(w.files) > 0:
 			notes = append(notes,
-				fmt.Sprintf("! %s loses what its program wrote outside of volumes: %s", path, api.Few(w.files)))
+				planline.Warningf("%s loses what its program wrote outside of volumes: %s", path, api.Few(w.files)))
 		}
 	}
 	if unknown != nil {
-		notes = append(notes, "! what programs wrote outside of volumes is lost with "+api.Few(unknown))
+		notes = append(notes, planline.Warningf("what programs wrote outside of volumes is lost with %s", api.Few(unknown)))
 	}
 	return notes
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/fsmtest"
@@ -78,10 +79,10 @@ func TestAnotherPlaceOfDataIsALoss(t *testing.T) {
 	for want, next := range map[string][]*model.Instance{
 		"": tree(" port=2", ""), "another folder": tree(" folder=/data", ""), "another database": tree("", " database=tv"),
 	} {
-		c := Plan{named: &template.Template{App: &model.Application{Graph: g, Instances: next}}, losses: map[int]string{}}
+		c := Plan{named: &template.Template{App: &model.Application{Graph: g, Instances: next}}, losses: map[int]i18n.Text{}}
 		c.Before.Graph, c.Before.Instances = g, tree("", "")
 		c.Diff.Steps = []plan.Step{{Number: 1, Kind: plan.Restart, Path: "/vm/db"}}
-		if notes := c.findMoves(nil); !strings.Contains(c.losses[1], want) || (want == "") != (len(notes)+len(c.losses) == 0) {
+		if notes := c.findMoves(nil); !strings.Contains(c.losses[1].String(), want) || (want == "") != (len(notes)+len(c.losses) == 0) {
 			t.Errorf("want %q: %q, %q", want, c.losses[1], notes)
 		}
 	}

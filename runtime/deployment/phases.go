@@ -2,12 +2,12 @@ package deployment
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/platform/price"
@@ -15,7 +15,7 @@ import (
 )
 
 // stepLines returns the lines of the steps or of the phases, with the prices of the machines that they create.
-func (c Plan) stepLines() []string {
+func (c Plan) stepLines() []planline.Line {
 	lines := c.Diff.Lines()
 	if len(c.Diff.Phases) == 0 {
 		for n, s := range c.Diff.Steps {
@@ -49,7 +49,7 @@ func (c *Plan) addSurge() {
 }
 
 // surgeNotes returns what users would not expect of the temporary machines.
-func (f *Record) surgeNotes(c Plan) (notes []string) {
+func (f *Record) surgeNotes(c Plan) (notes []planline.Line) {
 	var billed []string
 	for _, path := range slices.Sorted(maps.Keys(c.Diff.Surge)) {
 		if c.priceOf(plan.Start, path) != nil {
@@ -57,11 +57,12 @@ func (f *Record) surgeNotes(c Plan) (notes []string) {
 		}
 		if original := c.Diff.Surge[path]; target.ElementOf(f.Target, original, "") == original &&
 			target.ElementOf(f.Target, path, "") != path {
-			notes = append(notes, fmt.Sprintf("! %s gets the target of its component, not that of %s", path, original))
+			notes = append(notes, planline.Warningf("%s gets the target of its component, not that of %s", path, original))
 		}
 	}
 	if billed != nil {
-		notes = append(notes, "prices and quotas include what exists only during the rollout: "+api.Few(billed))
+		notes = append(notes,
+			planline.Notef("prices and quotas include what exists only during the rollout: %s", api.Few(billed)))
 	}
 	return notes
 }

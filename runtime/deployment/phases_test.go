@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -36,7 +37,7 @@ func TestSurgeCountsForPricesAndQuotas(t *testing.T) {
 			t.Fatal(err)
 		}
 		c, err := f.previewFor(soon(t), o, app, release.Wanted{})
-		text := strings.Join(c.Lines(), "\n")
+		text := strings.Join(planline.Strings(c.Lines()), "\n")
 		if err != nil || c.Expenses == nil || refused != (len(c.Expenses.Refused) > 0) {
 			t.Fatalf("%v\n%s", err, text)
 		}

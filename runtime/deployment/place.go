@@ -2,8 +2,11 @@ package deployment
 
 import (
 	"context"
+	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -29,7 +32,7 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 		}
 	}
 	places := placer.Place(ctx, q)
-	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, places.Notes...), append(c.Blockers, places.Blockers...)
+	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, planline.Notes(i18n.PendingAll(places.Notes))...), append(c.Blockers, i18n.PendingAll(places.Blockers)...)
 }
 
 // review adds to a plan what a cluster would do with its new and its replaced machines.
@@ -39,7 +42,7 @@ func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan
 		notes, blockers := reviewer.Review(ctx, platform.Review{
 			App: f.Name, Template: c.named, Status: status, Replaced: c.Diff.Machines,
 		})
-		c.Notes, c.Blockers = appendNew(c.Notes, notes), appendNew(c.Blockers, blockers)
+		c.addRemarks(planline.Notes(i18n.PendingAll(notes)), i18n.PendingAll(blockers))
 	}
 }
 
@@ -49,4 +52,14 @@ func (s *Running) keepHosts(c Plan) error {
 		return nil
 	}
 	return s.ForPlatform().KeepPlannedHosts(c.hosts)
+}
+
+// addRemarks adds the notes and the blockers that a plan does not have yet.
+func (c *Plan) addRemarks(notes []planline.Line, blockers []i18n.Text) {
+	for _, note := range notes {
+		if !slices.Contains(planline.Texts(c.Notes), note.Text) {
+			c.Notes = append(c.Notes, note)
+		}
+	}
+	c.Blockers = appendNew(c.Blockers, blockers)
 }

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -18,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -35,15 +37,15 @@ type Plan struct {
 	New  bool // nothing is deployed so far: everything is created
 	Diff plan.Plan
 	// Images are those that must be built or pulled first, as text.
-	Images []string
+	Images []i18n.Text
 	// Uses are the ways in which the machines use this host. The user must allow them for the folder, see Running.Trust.
 	Uses []trust.Use
 	// Warnings are the lines for uses of this host that the confirmation of the plan covers.
-	Warnings []string
+	Warnings []i18n.Text
 
-	Expenses *api.Expenses // nil unless machines come from clouds
-	Notes    []string      // about new machines, restarts, and other deployments of the application
-	Blockers []string      // why they would not work: then nothing is created
+	Expenses *api.Expenses   // nil unless machines come from clouds
+	Notes    []planline.Line // about new machines, restarts, and other deployments of the application
+	Blockers []i18n.Text     // why they would not work: then nothing is created
 	// Unknown are the machines whose agents are not heard. The plan assumes their last known states.
 	Unknown []string
 
@@ -54,8 +56,8 @@ type Plan struct {
 	named             *template.Template    // from, with the deployed names of its copies, and with surge machines
 	bills             map[string]price.Bill // of the new machines, by path
 	hosts             map[string]string     // of the machines, by path
-	losses            map[int]string        // see api.Step.Loss, by the number of the step
-	priceAdvice       []string              // how to get the prices that are missing
+	losses            map[int]i18n.Text     // see api.Step.Loss, by the number of the step
+	priceAdvice       []i18n.Text           // how to get the prices that are missing
 	left              time.Duration         // until the end of the last machine; 0 for none
 	name, environment string
 	untrusted         []trust.Use
@@ -64,6 +66,7 @@ type Plan struct {
 	version           *api.AppVersion // that it returns to; nil for the files of the user
 	release           release.Choice
 	settingsPlan      settingsPlan
+	noInstances       int  // the position of api.NoInstances in Blockers, from 1; 0 for none
 	retargeted        bool // it has other targets than the deployment
 	settings          bool // it has other settings than those that the manager reads while it runs
 }
@@ -83,14 +86,14 @@ func (c Plan) Doable() int {
 }
 
 // Lines returns the plan for users: what they must know before they confirm it, then the steps with their reasons.
-func (c Plan) Lines() (lines []string) {
+func (c Plan) Lines() (lines []planline.Line) {
 	lines = c.refusals()
-	for _, u := range c.Uses {
-		lines = append(lines, u.String())
+	for _, use := range c.hostUses() {
+		lines = append(lines, planline.Warningf(use))
 	}
-	lines = slices.Concat(lines, c.Warnings, c.expenseLines(), c.Notes)
+	lines = slices.Concat(lines, planline.Notes(c.expenseLines()), c.Notes)
 	for _, i := range c.Images {
-		lines = append(lines, "+ "+i)
+		lines = append(lines, planline.Additionf(i))
 	}
 	if c.New {
 		lines = append(lines, c.firstSteps()...)
@@ -98,39 +101,50 @@ func (c Plan) Lines() (lines []string) {
 		lines = append(lines, c.stepLines()...)
 	}
 	if c.Expenses != nil {
-		lines = append(lines, c.Expenses.Bill.Details()...)
+		lines = append(lines, planline.Notes(i18n.PendingAll(c.Expenses.Bill.Details()))...)
 	}
 	return lines
 }
 
+// hostUses describes how the files use the host of the manager.
+func (c Plan) hostUses() (uses []i18n.Text) {
+	for _, u := range c.Uses {
+		uses = append(uses, i18n.Raw(strings.TrimPrefix(u.String(), "! ")))
+	}
+	return append(uses, c.Warnings...)
+}
+
 // refusals returns the lines that say why no step is done.
-func (c Plan) refusals() (lines []string) {
-	var refused []string
+func (c Plan) refusals() (lines []planline.Line) {
+	var refused []i18n.Text
 	if c.Expenses != nil {
 		refused = c.Expenses.Refused
 	}
 	for _, why := range slices.Concat(refused, c.Blockers) {
-		lines = append(lines, api.Refusal+why)
+		lines = append(lines, planline.Refusalf(why))
+	}
+	if c.noInstances > 0 {
+		lines[len(refused)+c.noInstances-1].Topic = planline.NoInstances
 	}
 	return lines
 }
 
 // firstSteps returns the steps of a new deployment: one for each instance; in an environment, one for each machine.
-func (c Plan) firstSteps() (lines []string) {
+func (c Plan) firstSteps() (lines []planline.Line) {
 	graph := c.from.App.Graph
 	for path, i := range model.Walk(c.from.App.Instances) {
-		what, detail := "create machine", "new"
+		var what, detail i18n.Text = "create machine %s (%s)", "new"
 		switch machine := graph.IsMachine(graph.Component(i.Component)); {
 		case !machine && c.environment != "":
 			continue
 		case !machine:
-			what = "add instance"
+			what = "add instance %s (%s)"
 		case c.environment != "":
 			if names := softwareOn(graph, i); names != nil {
-				detail = "with " + api.Few(names)
+				detail = i18n.Textf("with %s", api.Few(names))
 			}
 		}
-		line := fmt.Sprintf("+ %s %s (%s)  %s", what, path, i.Component, detail)
+		line := planline.Additionf(what, path, i.Component).With(detail).At(path)
 		lines = append(lines, priced(line, c.priceOf(plan.Start, path)))
 	}
 	return lines
@@ -195,16 +209,17 @@ func (f *Record) makePlan(
 	}
 	c.Diff, c.Warnings = f.difference(t, app, files, replaced), f.warnings()
 	if c.Diff.Conflict != nil {
-		c.Blockers = []string{c.Diff.Conflict.Headline()}
+		c.Blockers = []i18n.Text{i18n.Pending(c.Diff.Conflict.Headline())}
 		return c, nil
 	}
 	c.addSurge()
-	settingNotes := f.planSettings(where, &c, files)
+	settingNotes := planline.Notes(i18n.PendingAll(f.planSettings(where, &c, files)))
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
 	if maker, is := where.(platform.ImageMaker); is && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
-		c.Images, err = maker.MissingImages(ctx, c.named)
+		images, failed := maker.MissingImages(ctx, c.named)
+		c.Images, err = i18n.PendingAll(images), failed
 	}
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
 		var e platform.Estimate
@@ -214,8 +229,8 @@ func (f *Record) makePlan(
 		}
 		c.Expenses, c.bills = e.Expenses, e.Created
 		c.Notes, c.Blockers = f.previewExpiry(time.Now())
-		c.Notes = slices.Concat(c.Notes, f.volumeNotes(ctx, where, c.named, app), e.Reach.Ways) // after the price
-		c.Blockers = append(e.Reach.Blockers, c.Blockers...)
+		c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(f.volumeNotes(ctx, where, c.named, app))), planline.Notes(i18n.PendingAll(e.Reach.Ways))) // after the price
+		c.Blockers = append(i18n.PendingAll(e.Reach.Blockers), c.Blockers...)
 		f.inspect(ctx, where, &c, app)
 	}
 	if err == nil && (has(plan.Create, plan.Add, plan.Start) || c.Diff.Machines != nil) {
@@ -233,22 +248,23 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	t, app := c.from, c.Before
 	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
 	f.reviewImages(where, c)
-	c.Notes = slices.Concat(c.Notes, t.Notes, deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
+	c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(t.Notes)), deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
 	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
 	for _, p := range t.Findings {
 		if p.Code == diag.XSourceDropped {
-			c.Notes = append(c.Notes, "! "+p.Message(diag.English))
+			c.Notes = append(c.Notes, planline.Warningf("%s", p.Message(diag.English)))
 		}
 	}
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.Blockers = append(c.Blockers, api.NoInstances)
+		c.noInstances = len(c.Blockers)
 	}
-	c.Blockers = slices.Concat(c.Blockers, f.portBlockers(c.Diff, c.named, app), f.busyPorts(where, *c))
+	c.Blockers = slices.Concat(c.Blockers, i18n.PendingAll(f.portBlockers(c.Diff, c.named, app)), i18n.PendingAll(f.busyPorts(where, *c)))
 	if c.New {
 		others, _ := f.OnHost().List() // some may be damaged
-		c.Notes = append(c.Notes, f.duplicateNotes(others)...)
+		c.Notes = append(c.Notes, planline.Notes(i18n.PendingAll(f.duplicateNotes(others)))...)
 	}
 }
 
@@ -299,11 +315,13 @@ func want(t *template.Template, w release.Wanted) plan.Want {
 }
 
 // warnings returns the lines that mark an environment whose machines are processes of this host.
-func (f *Record) warnings() []string {
+func (f *Record) warnings() []i18n.Text {
 	if f.Environment == "" || !f.Platform().SharesHost {
 		return nil
 	}
-	return []string{"! run the recipes on the host of the manager, with its rights  handler = local"}
+	return []i18n.Text{
+		i18n.Textf("%s  %s", i18n.Text("run the recipes on the host of the manager, with its rights"), "handler = local"),
+	}
 }
 
 // Create creates a new deployment without deploying any of its instances.

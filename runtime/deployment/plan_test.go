@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 )
 
@@ -20,7 +21,7 @@ func TestPlanOfARenamedFolder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return strings.Join(p.Notes, "\n")
+		return strings.Join(planline.Strings(p.Notes), "\n")
 	}
 	recorded(t, o.Root, "another", "/apps/another")
 	o.Source += "-new"

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -313,12 +314,12 @@ func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Pla
 		q := platform.Inspection{Source: f.Source, Properties: provider.Properties(m, nil), Unadmitted: f.unadmitted}
 		q.Template, q.Element = c.named, element
 		notes, blockers := inspector.Inspect(ctx, q)
-		c.Notes, c.Blockers = appendNew(c.Notes, notes), appendNew(c.Blockers, blockers)
+		c.addRemarks(planline.Notes(i18n.PendingAll(notes)), i18n.PendingAll(blockers))
 	}
 }
 
 // appendNew adds the texts that are not there yet, because targets may share hosts.
-func appendNew(list, texts []string) []string {
+func appendNew[T comparable](list, texts []T) []T {
 	for _, text := range texts {
 		if !slices.Contains(list, text) {
 			list = append(list, text)

@@ -13,7 +13,9 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -92,14 +94,14 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 	next.Source = cmp.Or(o.Draft, f.Source)
 	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
 	if why := f.lostAgents(next, app); why != "" {
-		c.Blockers = append(c.Blockers, why)
+		c.Blockers = append(c.Blockers, i18n.Pending(why))
 	}
 	now := time.Now()
 	if why := f.earlyRemoval(next, app, now); why != "" {
-		c.Blockers = append(c.Blockers, why)
+		c.Blockers = append(c.Blockers, i18n.Pending(why))
 	} else if c.Empty() && c.retargeted {
 		notes, _ := next.previewExpiry(now)
-		c.Notes = slices.Concat(c.Notes, f.endedNotes(app, now), notes)
+		c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(f.endedNotes(app, now))), notes)
 	}
 	return c, err
 }
@@ -150,16 +152,16 @@ func (f *Record) complete(c *Plan, trusted trust.Store, source string, files rel
 	c.Dir, c.release = files.Dir, files
 	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
-		c.Notes = append(slices.Clip(c.Notes), c.version.Note())
+		c.Notes = append(slices.Clip(c.Notes), planline.Notef(present.Return(*c.version)))
 		if r.Result == api.ReleaseFailed || r.Result == api.ReleaseAborted {
-			c.Notes = append(c.Notes, i18n.Textf("! %s", r.Outcome()).String())
+			c.Notes = append(c.Notes, planline.Warningf(r.Outcome()))
 		}
 	}
-	if note := files.RolloutNote(c.Before.Rollout, c.Empty()); note != "" {
-		c.Notes = append(slices.Clip(c.Notes), note.String())
+	if note := files.RolloutNote(c.Before.Rollout, c.Empty()); note.Text != "" {
+		c.Notes = append(slices.Clip(c.Notes), note)
 	}
-	if note := files.ForeignNote(); note != "" && !c.Empty() {
-		c.Notes = append(slices.Clip(c.Notes), note.String())
+	if note := files.ForeignNote(); note.Text != "" && !c.Empty() {
+		c.Notes = append(slices.Clip(c.Notes), note)
 	}
 	c.untrusted, err = trusted.Missing(source, c.Uses)
 	return err

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -128,14 +129,14 @@ type watchedMachine struct {
 // progress returns what a machine is doing; nil if it is ready and runs no recipe.
 func (w watchedMachine) progress(now time.Time) *api.Progress {
 	st := w.status
-	p := &api.Progress{Since: st.Since, Problem: w.problem, Console: w.seen.Console}
+	p := &api.Progress{Since: st.Since, Problem: i18n.Pending(w.problem), Console: w.seen.Console}
 	switch {
 	case st.State == lifecycle.Undeploying:
 		return &api.Progress{Activity: "being removed", Since: st.Since}
 	case w.boots:
 		return &api.Progress{Activity: managerd.BeingStarted, Since: w.seen.PoweredOn}
 	case st.State == lifecycle.Deploying && w.seen.Activity != "":
-		p.Activity, p.Since = w.seen.Activity, w.seen.Since
+		p.Activity, p.Since = i18n.Pending(w.seen.Activity), w.seen.Since
 	case st.State == lifecycle.Deploying && st.MachineID == "":
 		p.Activity = "being created"
 	case st.SetupFailed:
@@ -151,8 +152,7 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 	}
 	late := st.State == lifecycle.Problem || now.Sub(st.Since) >= managerd.SilentAfter
 	if late && w.mustReach != "" && p.Activity == managerd.AwaitingAgent {
-		p.Problem = cmp.Or(p.Problem, "no agent has reached the manager at "+w.mustReach+" ("+target.ManagerAddress+
-			"): that address must lead to its host, and the port must be open")
+		p.Problem = cmp.Or(p.Problem, i18n.Textf("no agent has reached the manager at %s (%s): that address must lead to its host, and the port must be open", w.mustReach, target.ManagerAddress))
 	}
 	return p
 }

@@ -9,7 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -41,7 +44,7 @@ func TestProgressOfAMachine(t *testing.T) {
 	} {
 		got := ""
 		if p := c.machine.progress(now); p != nil {
-			got = p.Activity + "; " + p.Problem
+			got = i18n.Textf("%s; %s", p.Activity, p.Problem).String()
 		}
 		if got != c.want && (c.want != away || !strings.HasPrefix(got, away)) {
 			t.Errorf("%q, want %q", got, c.want)
@@ -74,11 +77,11 @@ func TestStatusOfAMachineInACloud(t *testing.T) {
 	s.links.report(target.Key{}, errors.New("a token was refused"))
 	st := s.Status()
 	vm := st.Instances[0]
-	if !vm.Billed || vm.Progress == nil || vm.Progress.Problem != "a token was refused" {
+	if !vm.Billed || vm.Progress == nil || vm.Progress.Problem.String() != "a token was refused" {
 		t.Errorf("%+v with %+v", vm.Outlook, vm.Progress)
 	}
-	if s.links.arrive(spec.Key); s.Waiting().Troubles() != nil {
-		t.Errorf("the machine has arrived: %q", s.Waiting().Troubles())
+	if s.links.arrive(spec.Key); present.Troubles(s.Waiting()) != nil {
+		t.Errorf("the machine has arrived: %q", present.Troubles(s.Waiting()))
 	}
 	if b, advice, err := s.Costs(soon(t)); err != nil || b.Unknown != 1 || len(advice) != 1 {
 		t.Errorf("without prices: %+v, %q, %v", b, advice, err)
@@ -110,7 +113,7 @@ func TestFirstPlanInACloud(t *testing.T) {
 		if err != nil || c.Doable() != 1 || len(c.Expenses.Limits) != 1 {
 			t.Fatalf("%q, %v", c.Lines(), err)
 		}
-		return slices.DeleteFunc(c.Lines(), func(line string) bool { return slices.Contains(c.Notes, line) })
+		return planline.Strings(slices.DeleteFunc(c.Lines(), func(l planline.Line) bool { return slices.Contains(c.Notes, l) }))
 	}
 	const prices = ".roboconf/prices/iaas-ec2.properties"
 	want := []string{

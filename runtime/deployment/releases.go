@@ -6,7 +6,6 @@ import (
 
 	"github.com/roboconf/workbench/runtime/managerd/template"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 )
@@ -65,7 +64,7 @@ func (t tracked) Await(ctx context.Context, holds func(api.App) bool) error {
 	return t.now().await(ctx, holds)
 }
 
-func (t tracked) Follow(ctx context.Context, rollout int, progress func(i18n.Text)) error {
+func (t tracked) Follow(ctx context.Context, rollout int, progress func(api.ApplyPart)) error {
 	return t.now().Follow(ctx, rollout, progress)
 }
 

@@ -2,7 +2,6 @@ package deployment
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -67,7 +67,7 @@ func (f *Record) replacements(
 }
 
 // replacementNotes says what the replaced machines lose. A machine with an image keeps what Compose would keep.
-func (f *Record) replacementNotes(where platform.Provider, c Plan) []string {
+func (f *Record) replacementNotes(where platform.Provider, c Plan) []planline.Line {
 	losing := slices.DeleteFunc(slices.Clone(c.Diff.Machines), func(path string) bool {
 		return c.Before.Requested[path][model.DockerImageID] != ""
 	})
@@ -78,16 +78,16 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []string {
 	if _, keeps := where.(platform.Replacer); keeps {
 		kept = "volumes and $ROBOCONF_DATA_DIR"
 	}
-	return []string{fmt.Sprintf("! a replaced machine keeps only its %s, and its recipes run again: %s", kept, api.Few(losing))}
+	return []planline.Line{planline.Warningf("a replaced machine keeps only its %s, and its recipes run again: %s", kept, api.Few(losing))}
 }
 
 // closedPortNotes names the published ports that do not answer while their machines are replaced.
-func closedPortNotes(c Plan) (notes []string) {
+func closedPortNotes(c Plan) (notes []planline.Line) {
 	held := heldClaims(c.Before)
 	for _, path := range c.Diff.Machines {
 		for _, claim := range held[path] {
 			if port := claim.Port.Port(); port != 0 {
-				notes = append(notes, fmt.Sprintf("! port %d does not answer until the next %s has started", port, path))
+				notes = append(notes, planline.Warningf("port %d does not answer until the next %s has started", port, path))
 			}
 		}
 	}
@@ -95,10 +95,11 @@ func closedPortNotes(c Plan) (notes []string) {
 }
 
 // leftVolumeNotes names the volumes that replaced machines leave, because their programs then start without those data.
-func leftVolumeNotes(c Plan) (notes []string) {
+func leftVolumeNotes(c Plan) (notes []planline.Line) {
 	for _, path := range c.Diff.Machines {
 		for _, volume := range c.leftVolumes(path) {
-			notes = append(notes, "! "+path+" no longer mounts the volume "+volume+"; it is kept, and its data are not copied")
+			notes = append(notes, planline.Warningf(
+				"%s no longer mounts the volume %s; it is kept, and its data are not copied", path, volume))
 		}
 	}
 	return notes

@@ -1,27 +1,20 @@
 package deployment
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/recipe"
-	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// stuckError is an api.ErrStuck with a text of its own.
-type stuckError string
-
-func (e stuckError) Error() string { return string(e) }
-func (stuckError) Unwrap() error   { return api.ErrStuck }
-
 // deployNotes warns of deploy scripts that read a value which a restart changes, because a restart does not run them.
-func deployNotes(t *template.Template, p plan.Plan) (notes []string) {
+func deployNotes(t *template.Template, p plan.Plan) (notes []planline.Line) {
 	seen := map[plan.Variable]bool{}
 	for _, step := range p.Steps {
 		for _, v := range step.Changed {
@@ -30,8 +23,8 @@ func deployNotes(t *template.Template, p plan.Plan) (notes []string) {
 			}
 			seen[v] = true
 			if file := deployScriptReading(t, v); file != "" {
-				notes = append(notes, fmt.Sprintf(
-					"! %s reads %s, but a restart runs only stop and start: the start recipe must apply the new value", file, v.Name))
+				notes = append(notes, planline.Warningf(
+					"%s reads %s, but a restart runs only stop and start: the start recipe must apply the new value", file, v.Name))
 			}
 		}
 	}

@@ -16,8 +16,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
@@ -179,7 +179,7 @@ var laterChanges = map[string]struct {
 // upgrade applies the files, and restarts what is outdated.
 func (d *moving) upgrade() {
 	accept := func(deployment.Plan) error { return nil }
-	d.Must(d.Update(d.t.Context(), release.Wanted{Restart: true}, accept, func(i18n.Text) {}))
+	d.Must(d.Update(d.t.Context(), release.Wanted{Restart: true}, accept, func(api.ApplyPart) {}))
 	d.Events.Call(d.t, "everything to start", d.Started)
 }
 

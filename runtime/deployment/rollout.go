@@ -20,7 +20,7 @@ func (s *Running) Apply(ctx context.Context, c Plan) error {
 	if err != nil {
 		return err
 	}
-	return s.Follow(ctx, id, func(i18n.Text) {})
+	return s.Follow(ctx, id, func(api.ApplyPart) {})
 }
 
 // Begin gives a plan to the manager, and returns the id of its rollout once that is stored. An empty plan without a
@@ -65,28 +65,29 @@ func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollou
 // Follow waits until a rollout is done; for a first deployment, until its steps are.
 // It returns an api.ErrStuck if it is paused, stalled or aborted instead.
 // progress hears of each batch of upgrades, of each gate, and of what the rollout waits for when that takes a while.
-func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(i18n.Text)) error {
+func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.ApplyPart)) error {
 	if rolloutID == 0 {
 		return nil
 	}
+	report := func(kind api.PartKind, text i18n.Text) { progress(api.ApplyPart{Kind: kind, Text: text}) }
 	var r manager.RolloutStatus
 	told, waited, gate := -1, "", ""
 	ended := func(a managerd.App) bool {
 		if r = a.Rollout; r.ID == rolloutID && r.Upgraded > told && r.Upgrades > 0 {
 			told = r.Upgraded
-			progress(i18n.Textf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
+			report(api.PartUpgraded, i18n.Textf("rollout %d: upgraded %d of %d", r.ID, r.Upgraded, r.Upgrades))
 		}
 		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
 		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
 			gate, waited = at, r.Reason
-			progress(i18n.Textf("rollout %d%s%s", r.ID, api.AtGate, cmp.Or(r.Reason, r.Stage)))
+			report(api.PartGate, i18n.Textf("rollout %d is at a gate: %s", r.ID, cmp.Or(r.Reason, r.Stage)))
 		}
 		return r.ID != rolloutID || r.State != manager.RolloutRunning || r.Settling() && r.ID == 1 && r.Release <= 1
 	}
 	err := context.DeadlineExceeded
 	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		if r.Reason != waited && r.Reason != "" && !r.Settling() {
-			progress(i18n.Textf("rollout %d: %s", r.ID, r.Reason))
+			report(api.PartWaiting, i18n.Textf("rollout %d: %s", r.ID, r.Reason))
 		}
 		waited = r.Reason
 		within, cancel := context.WithTimeout(ctx, pollEvery)
@@ -106,9 +107,9 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(i18n.
 	case r.Refused:
 		return i18n.Errorf("%s", r.Reason)
 	}
-	text := manager.RolloutChanged{Rollout: r}.Words()
+	text := i18n.Pending(manager.RolloutChanged{Rollout: r}.Words())
 	if len(r.Waiting) > 0 {
-		text += "; not upgraded: " + strings.Join(r.Waiting, ", ")
+		text = i18n.Textf("%s; not upgraded: %s", text, strings.Join(r.Waiting, ", "))
 	}
-	return stuckError(text)
+	return api.ErrStuck.Errorf(text)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
@@ -191,7 +192,7 @@ func TestNewEndOfAnEnvironment(t *testing.T) {
 		s.Options.Target = targetWith("expires", "8h", "expired", "remove")
 		p, err = deployment.Preview(t.Context(), s.Options, release.Wanted{})
 		s.Must(err)
-		want(t, strings.Join(p.Notes, "\n"), "machines expire at .*; then their manager removes them")
+		want(t, strings.Join(planline.Strings(p.Notes), "\n"), "machines expire at .*; then their manager removes them")
 		s.Open()
 		s.manage()
 		wait.True(t, "the new label of the machine", func() bool {

@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -166,7 +165,7 @@ func TestNewFilesReplaceTheOpenRollout(t *testing.T) {
 		second := s.begin(forward, "echo second")
 		s.Reach(lifecycle.Stopping, "/vm/server")
 		third := s.begin(forward, "echo third")
-		wantIs(t, s.Releases().Await(t.Context(), second, func(i18n.Text) {}), api.ErrReplaced)
+		wantIs(t, s.Releases().Await(t.Context(), second, func(api.ApplyPart) {}), api.ErrReplaced)
 		release()
 		s.awaitRolloutOf(third)
 		s.wantReleases("1 good, 2 replaced, 3 good")
@@ -182,7 +181,7 @@ func TestTheSameFilesContinueAPausedRollout(t *testing.T) {
 		s.Reach(lifecycle.Stopping, "/vm/server")
 		s.Send(manager.PauseRollout{})
 		release()
-		wantIs(t, s.Releases().Await(deploymenttest.Context(t), second, func(i18n.Text) {}), api.ErrStuck)
+		wantIs(t, s.Releases().Await(deploymenttest.Context(t), second, func(api.ApplyPart) {}), api.ErrStuck)
 		paused := s.Status().Rollout
 		want(t, s.succeed(forward, 4).lines, fmt.Sprint("this continues rollout ", paused.ID))
 		if now := s.Status().Rollout; now.ID != paused.ID || now.State != manager.RolloutDone {

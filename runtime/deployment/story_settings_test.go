@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/deployment/release"
@@ -189,7 +190,7 @@ func (d keyTrial) reacts(key string) bool {
 	if d.file == serverRecipe { // new files for the manager alone are not enough
 		return slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == "/vm/server" })
 	}
-	return !p.Empty || p.Retargeted || p.ChangedSettings != nil && strings.Contains(strings.Join(p.Lines, "\n"), key)
+	return !p.Empty || p.Retargeted || p.ChangedSettings != nil && strings.Contains(strings.Join(planline.Strings(p.Lines), "\n"), key)
 }
 
 // try deploys the keys that go together, then changes and removes each. It returns the others.
@@ -295,7 +296,7 @@ func TestChangedTargetOfAComponentReachesTheManager(t *testing.T) {
 			machineFile + ": docker.network changed; the machines of this deployment do not use that",
 			machineFile + ": wait.creating changed; this applies to new machines",
 		}
-		if c, err := d.Plan(t.Context()); err != nil || !slices.Equal(c.Lines(), want) {
+		if c, err := d.Plan(t.Context()); err != nil || !slices.Equal(planline.Strings(c.Lines()), want) {
 			t.Errorf("the plan is %q, %v", c.Lines(), err)
 		}
 		d.Up()

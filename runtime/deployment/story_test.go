@@ -11,9 +11,9 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
@@ -79,11 +79,11 @@ type updateOptions = release.Wanted
 // update applies the files, and waits until everything is started or nothing happens any more.
 func (s story) update(o updateOptions) (out outcome) {
 	show := func(p deployment.Plan) error {
-		out.plan, out.lines = p, strings.Join(p.Lines(), "\n")
+		out.plan, out.lines = p, strings.Join(planline.Strings(p.Lines()), "\n")
 		return nil
 	}
 	ctx := deploymenttest.Context(s.t)
-	out.err = s.Update(ctx, o, show, func(text i18n.Text) { out.progress += text.String() + "\n" })
+	out.err = s.Update(ctx, o, show, func(p api.ApplyPart) { out.progress += p.Text.String() + "\n" })
 	if out.err == nil {
 		out.err = s.Started(ctx)
 	}
@@ -113,7 +113,9 @@ func (s story) plan(o updateOptions) deployment.Plan {
 	return p
 }
 
-func (s story) planLines() string { return strings.Join(s.plan(updateOptions{}).Lines(), "\n") }
+func (s story) planLines() string {
+	return strings.Join(planline.Strings(s.plan(updateOptions{}).Lines()), "\n")
+}
 
 // log returns the selected lines of a log, each as "PATH OP | TEXT".
 func (s story) log(q api.LogQuery) (text string) {

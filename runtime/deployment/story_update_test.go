@@ -12,7 +12,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -359,7 +358,7 @@ func TestFailedUpdateFailsItsRelease(t *testing.T) {
 			s.Expect("/front/balancer")
 			s.Open()
 			start, update := s.Infra.Hold(lifecycle.Start, "/back/web"), s.Infra.Hold(lifecycle.Update, "/front/balancer")
-			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(i18n.Text) {}))
+			s.Must(s.Update(t.Context(), forward, func(deployment.Plan) error { return nil }, func(api.ApplyPart) {}))
 			s.Reach(lifecycle.DeployedStarted, "/front/balancer")
 			start()
 			time.Sleep(c.after)

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
@@ -23,13 +23,13 @@ func (c Plan) Summary() api.Plan {
 		Doable: c.Doable(), HostUses: c.Uses, Untrusted: c.untrusted, Secrets: c.secrets, Unused: c.unused,
 		Retargeted: c.retargeted, Version: c.version,
 		Settings: c.settings || c.settingsPlan.changed != nil, ChangedSettings: c.settingsPlan.changed,
-		App: c.name, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []string{},
-		Lines: c.Lines(), Destroys: c.Diff.Destroys(),
-		Digest: c.Digest(), Expenses: c.Expenses, Notes: c.Notes, Blockers: c.Blockers, Unknown: c.Unknown,
+		App: c.name, New: c.New, Empty: c.Empty(), Kept: c.Diff.Unchanged, Steps: []api.Step{}, Refused: []i18n.Text{},
+		Uses: c.hostUses(), Destroys: c.Diff.Destroys(),
+		Digest: c.Digest(), Expenses: c.Expenses, Notes: planline.Texts(c.Notes), Blockers: c.Blockers, Unknown: c.Unknown,
 	}
 	p.Same, p.Behind, p.Phases = c.release.Same, c.Diff.Outdated, len(c.Diff.Phases)
 	if conflict := c.Diff.Conflict; conflict != nil { // the server adds the cures that it has simulated
-		p.Conflict = &api.Conflict{Headline: conflict.Headline(), Reasons: conflict.Reasons}
+		p.Conflict = &api.Conflict{Headline: i18n.Pending(conflict.Headline()), Reasons: i18n.PendingAll(conflict.Reasons)}
 	}
 	if c.release.Resumes { // its steps were confirmed when it began
 		p.Rollout = &c.Before.Rollout
@@ -39,29 +39,24 @@ func (c Plan) Summary() api.Plan {
 	if c.Before.Rollout.Open() && (p.Rollout != nil || !p.Same) { // continuing or ending it is a step
 		p.Empty, p.Doable = false, max(p.Doable, 1)
 	}
-	for _, u := range c.Uses {
-		p.Uses = append(p.Uses, strings.TrimPrefix(u.String(), "! "))
-	}
-	for _, line := range c.Warnings {
-		p.Uses = append(p.Uses, strings.TrimPrefix(line, "! "))
-	}
+	p.SetLines(c.Lines())
 	for path, component := range c.Created() {
 		p.Steps = append(p.Steps, api.Step{
-			Do: plan.Add.String(), Path: path, Reason: "new: " + component,
+			Do: plan.Add.String(), Path: path, Reason: i18n.Textf("new: %s", component),
 			Price: c.priceOf(plan.Start, path),
 		})
 	}
 	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed
 			p.Steps = append(p.Steps, api.Step{
-				Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason,
+				Do: s.Kind.String(), Path: s.Path, Detail: i18n.Pending(s.Detail), Reason: i18n.Pending(s.Reason),
 				Destroy: s.Destroy, Loss: c.losses[s.Number], Price: c.priceOf(s.Kind, s.Path),
 			})
 			p.LosesData = p.LosesData || c.losses[s.Number] != ""
 		}
 	}
 	for _, r := range c.Diff.Refused {
-		p.Refused = append(p.Refused, strings.TrimSpace(r.Text+" "+r.Path)+": "+r.Reason)
+		p.Refused = append(p.Refused, i18n.Textf("%s: %s", r.Change(), r.Reason))
 	}
 	return p
 }
@@ -75,7 +70,7 @@ func (c Plan) Digest() string {
 }
 
 // Update is StartRelease, then release.Tracker.Await.
-func (s *Running) Update(ctx context.Context, w release.Wanted, agree func(Plan) error, progress func(i18n.Text)) error {
+func (s *Running) Update(ctx context.Context, w release.Wanted, agree func(Plan) error, progress func(api.ApplyPart)) error {
 	number, err := s.StartRelease(ctx, w, agree)
 	if err != nil || number == 0 {
 		return err

@@ -10,9 +10,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -74,7 +74,7 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	o.Target["/vm ec2.use-block-storage"] = "data"
 	s, err := Open(soon(t), o)
 	if err == nil {
-		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(i18n.Text) {})
+		err = s.Update(soon(t), release.Wanted{}, func(Plan) error { return nil }, func(api.ApplyPart) {})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -92,10 +92,10 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	c.setupFails.Store(false)
 	changes, err := s.Plan(soon(t))
 	lines := changes.Lines()
-	retried := slices.ContainsFunc(lines, func(line string) bool {
+	retried := slices.ContainsFunc(planline.Strings(lines), func(line string) bool {
 		return strings.HasPrefix(line, "1  start /vm ") && strings.Contains(line, "its set-up failed")
 	})
-	if err != nil || !retried || !slices.Contains(lines, "volume data of /vm: new") {
+	if err != nil || !retried || !slices.Contains(planline.Strings(lines), "volume data of /vm: new") {
 		t.Fatalf("the plan is %q, %v", lines, err)
 	}
 	if _, err := s.Begin(soon(t), changes, 0, false); err != nil { // the rollout waits for an agent, and there is none

@@ -22,6 +22,8 @@ type Conflict struct {
 type Cure struct {
 	Text string // such as `add the line "surge Web by 1"`, or "push --at-once"
 	Plan Plan
+	// AtOnce and Back are those of the Want of the plan, if no line changes.
+	AtOnce, Back bool
 }
 
 // Headline returns the first line of the message for users.
@@ -174,7 +176,7 @@ func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cu
 	}
 	try := func(text string, lines []rollout.Line) {
 		if p := ordered(want, have, lines); p.Conflict == nil {
-			cures = append(cures, Cure{text, p})
+			cures = append(cures, Cure{Text: text, Plan: p})
 		}
 	}
 	without := func(l rollout.Line) []rollout.Line {
@@ -202,7 +204,9 @@ func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cu
 	}
 	if !want.AtOnce {
 		want.AtOnce = true
-		try(command, lines)
+		if p := ordered(want, have, lines); p.Conflict == nil {
+			cures = append(cures, Cure{Text: command, Plan: p, AtOnce: true, Back: want.Back})
+		}
 		want.AtOnce = false
 	}
 	for _, l := range editable {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
@@ -97,7 +98,7 @@ func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Ins
 
 // CopyNotes warns of commands, rules and jobs that name a copy as the files do while it runs under another name,
 // because they will not find it.
-func CopyNotes(app *model.Application, statuses []manager.Status) (notes []string) {
+func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planline.Line) {
 	if len(app.Scripts) == 0 {
 		return nil
 	}
@@ -109,8 +110,8 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []strin
 		named := regexp.MustCompile(`(?m)^[^#\n]*[\s"=(,]` + regexp.QuoteMeta(file) + `(?:$|[\s"/),;])`)
 		for _, s := range app.Scripts {
 			if !strings.HasSuffix(s.Name, ".measures") && named.MatchString(s.Text) {
-				notes = append(notes, fmt.Sprintf(
-					"! %s will not find %s: it keeps the name %s of an earlier count until it is created again",
+				notes = append(notes, planline.Warningf(
+					"%s will not find %s: it keeps the name %s of an earlier count until it is created again",
 					s.Name, file, renamed[file]))
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
 )
@@ -27,7 +28,7 @@ func TestCommandsThatNameACopyOfAnotherCount(t *testing.T) {
 	}
 	const note = " will not find /web1: it keeps the name /web of an earlier count until it is created again"
 	want := []string{"! commands/grow.commands" + note, "! commands/halt.commands" + note}
-	if got := plan.CopyNotes(app, running("/web")); !slices.Equal(got, want) {
+	if got := plan.CopyNotes(app, running("/web")); !slices.Equal(planline.Strings(got), want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := plan.CopyNotes(app, running("/web1")); got != nil {

@@ -318,9 +318,9 @@ func summary(steps []Step) string {
 		case Scripts:
 			texts = append(texts, "change "+strings.TrimSuffix(s.Reason, " changed"))
 		case Graph:
-			texts = append(texts, s.what()+" ("+s.Reason+")")
+			texts = append(texts, s.what().String()+" ("+s.Reason+")")
 		default:
-			texts = append(texts, s.what())
+			texts = append(texts, s.what().String())
 		}
 	}
 	return strings.Join(texts, "; ")

@@ -1,10 +1,10 @@
 package plan
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -31,7 +31,7 @@ type orderer struct {
 	groups   []*group
 	members  []member
 	problem  search.Problem
-	warnings []string // see Plan
+	warnings []i18n.Text // see Plan
 }
 
 // linesFor returns the lines that a plan follows. The way back takes those of the release that it leaves, because they
@@ -137,8 +137,8 @@ func (o *orderer) solve() search.Result {
 	return search.Solve(&o.problem)
 }
 
-func (o *orderer) warn(format string, args ...any) {
-	if text := "! " + fmt.Sprintf(format, args...); !slices.Contains(o.warnings, text) {
+func (o *orderer) warn(format i18n.Text, args ...any) {
+	if text := i18n.Textf(format, args...); !slices.Contains(o.warnings, text) {
 		o.warnings = append(o.warnings, text)
 	}
 }

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
 // Phase is a run of steps that users see as one line, such as the upgrade of a group of equal instances.
@@ -11,6 +14,8 @@ type Phase struct {
 	First, Last int // numbers of steps
 	Text        string
 	NoReturn    string // why the rollout cannot be aborted once this phase has begun; "" if it can
+
+	path string // the first instance that Text names
 }
 
 // draft is a phase that may still grow.
@@ -105,6 +110,9 @@ func (w *writer) phases() (phases []Phase) {
 		} else if d.entries != nil {
 			d.Text = inRounds(d.entries)
 		}
+		if d.entries != nil {
+			d.path = d.entries[0].paths[0]
+		}
 		if d.gates != nil {
 			d.Text += "; " + strings.Join(d.gates, ", ")
 			if d.entries != nil && d.entries[0].batches > 1 {
@@ -142,13 +150,14 @@ func (e entry) String() string {
 }
 
 // phaseLines returns a numbered line for each phase.
-func (p Plan) phaseLines() (lines []string) {
+func (p Plan) phaseLines() (lines []planline.Line) {
 	width := len(fmt.Sprint(len(p.Phases)))
 	for k, phase := range p.Phases {
 		if phase.NoReturn != "" {
 			phase.Text += " (point of no return)"
 		}
-		lines = append(lines, fmt.Sprintf("%-*d  %s", width, k+1, phase.Text))
+		text := i18n.Textf("%s  %s", fmt.Sprintf("%-*d", width, k+1), phase.Text)
+		lines = append(lines, planline.Line{Kind: planline.Step, Path: phase.path, Text: text})
 	}
 	return lines
 }

@@ -5,13 +5,14 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -122,6 +123,9 @@ type Refusal struct {
 	Ports              bool // the change includes the published ports of a machine
 }
 
+// Change says what cannot be done, and to which instance.
+func (r Refusal) Change() i18n.Text { return i18n.Join(" ", i18n.Pending(r.Text), i18n.Raw(r.Path)) }
+
 // Plan contains the steps for a change. The zero value means that nothing changed.
 type Plan struct {
 	Steps     []Step
@@ -146,8 +150,8 @@ type Plan struct {
 	// Surge has the temporary machines: by the path of each, the path of the machine in the files that it copies.
 	Surge map[string]string
 
-	warnings []string // where the order does not do what a line suggests
-	inPlace  bool     // see manager.Rollout
+	warnings []i18n.Text // where the order does not do what a line suggests
+	inPlace  bool        // see manager.Rollout
 	order    *manager.Order
 	context  string // see Want
 }
@@ -180,86 +184,71 @@ func (p Plan) Rollout() manager.Rollout {
 
 // Notes returns what a plan loses or leaves outdated because the application has no rollout file, and its point of no
 // return.
-func (p Plan) Notes() (notes []string) {
+func (p Plan) Notes() (notes []planline.Line) {
 	if len(p.Replaced) > 0 {
-		notes = append(notes, "! the undeploy recipe may delete the data of "+some(p.Replaced, "instance")+
-			"; with the file "+model.RolloutFile+", changed values are applied in place")
+		notes = append(notes, planline.Warningf(
+			"the undeploy recipe may delete the data of %s; with the file %s, changed values are applied in place",
+			some(p.Replaced, "instance"), model.RolloutFile))
 	}
 	if len(p.Outdated) > 0 {
-		notes = append(notes, "! outdated after this: "+some(p.Outdated, "instance")+
-			"; --restart upgrades in place, and so does an empty file "+model.RolloutFile)
+		notes = append(notes, planline.Warningf(
+			"outdated after this: %s; --restart upgrades in place, and so does an empty file %s",
+			some(p.Outdated, "instance"), model.RolloutFile))
 	}
-	notes = append(notes, p.warnings...)
+	for _, text := range p.warnings {
+		notes = append(notes, planline.Warningf(text))
+	}
 	for k, phase := range p.Phases {
 		if phase.NoReturn != "" {
-			notes = append(notes, fmt.Sprintf("! no abort from step %d on: %s", k+1, phase.NoReturn))
+			notes = append(notes, planline.Warningf("no abort from step %d on: %s", k+1, phase.NoReturn))
 		}
 	}
 	return notes
 }
 
-// Lines returns the plan as text: number, the steps that it waits for, step, reason. Phases replace the steps.
-func (p Plan) Lines() []string {
-	var rows [][4]string
+// Lines returns the plan as a table: number, the steps that it waits for, step, reason. Phases replace the steps.
+func (p Plan) Lines() []planline.Line {
+	lines := p.phaseLines()
+	row := func(kind planline.Kind, path string, columns ...i18n.Text) {
+		lines = append(lines, planline.Line{Kind: kind, Path: path, Columns: [4]i18n.Text(columns)})
+	}
 	for _, s := range p.Steps {
 		if p.Phases == nil {
-			rows = append(rows, [4]string{strconv.Itoa(s.Number), s.after(), s.what(), s.Reason})
+			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)), s.after(), s.what(), i18n.Pending(s.Reason))
 		}
 	}
 	for _, r := range p.Refused {
-		rows = append(rows, [4]string{"!", "", strings.TrimSpace("cannot " + r.Text + " " + r.Path), r.Reason})
+		row(planline.Warning, r.Path, "!", "", i18n.Textf("cannot %s", r.Change()), i18n.Pending(r.Reason))
 	}
 	for _, path := range p.Kept {
 		const reason = "added while the application ran, not in its files"
-		rows = append(rows, [4]string{"=", "", "keep instance " + path, reason})
+		row(planline.Note, path, "=", "", i18n.Textf("keep instance %s", path), reason)
 	}
-	var wide [3]int
-	for _, r := range rows {
-		for c := range wide {
-			wide[c] = max(wide[c], len([]rune(r[c])))
-		}
-	}
-	lines := make([]string, len(rows))
-	for n, r := range rows {
-		for c, width := range wide {
-			if width > 0 {
-				lines[n] += fmt.Sprintf("%-*s  ", width, r[c])
-			}
-		}
-		lines[n] = strings.TrimRight(lines[n]+r[3], " ")
-	}
-	return append(p.phaseLines(), lines...)
+	return planline.Align(lines, i18n.Text.String)
 }
 
-// String returns the plan as text, one line for each step.
-func (p Plan) String() string { return strings.Join(p.Lines(), "\n") }
+// String returns the plan in English, one line for each step.
+func (p Plan) String() string { return strings.Join(planline.Strings(p.Lines()), "\n") }
 
-func (s Step) what() string {
-	words := s.Kind.String()
-	if s.Path != "" {
-		words += " " + s.Path
-	}
-	if s.Detail != "" {
-		words += " " + s.Detail
-	}
-	return words
+func (s Step) what() i18n.Text {
+	return i18n.Join(" ", i18n.Pending(s.Kind.String()), i18n.Raw(s.Path), i18n.Pending(s.Detail))
 }
 
 // after returns the steps that a step waits for: "after 2 and 3", "after 1 to 5"; "" for none.
-func (s Step) after() string {
+func (s Step) after() i18n.Text {
 	numbers := slices.Compact(slices.Sorted(slices.Values(s.After)))
 	last := len(numbers) - 1
 	switch {
 	case last < 0:
 		return ""
 	case last == 0:
-		return fmt.Sprintf("after %d", numbers[0])
+		return i18n.Textf("after %d", numbers[0])
 	case last > 1 && numbers[last]-numbers[0] == last:
-		return fmt.Sprintf("after %d to %d", numbers[0], numbers[last])
+		return i18n.Textf("after %d to %d", numbers[0], numbers[last])
 	}
 	others := make([]string, last)
 	for k, n := range numbers[:last] {
 		others[k] = strconv.Itoa(n)
 	}
-	return fmt.Sprintf("after %s and %d", strings.Join(others, ", "), numbers[last])
+	return i18n.Textf("after %s and %d", strings.Join(others, ", "), numbers[last])
 }

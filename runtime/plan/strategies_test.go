@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -135,7 +136,7 @@ func TestPlansOfStrategies(t *testing.T) {
 		file := w.App.Scripts[len(w.App.Scripts)-1].Text
 		s := newTiers(t, len(w.App.Instances)-2, file)
 		p := s.push(w)
-		lines := append(p.Notes(), p.Lines()...)
+		lines := planline.Strings(append(p.Notes(), p.Lines()...))
 		if c := p.Conflict; c != nil {
 			lines = append([]string{c.Headline()}, c.Reasons...)
 			for _, cure := range c.Cures {

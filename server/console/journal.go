@@ -70,7 +70,7 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 		if out.State = p.badge(toneOfState(state), state.Word()); e.Problem {
 			out.State.Tone = api.ToneFailed
 		}
-	} else if why, refused := strings.CutPrefix(e.Text, api.Refusal); refused {
+	} else if why, refused := strings.CutPrefix(e.Text, "refused: "); refused {
 		out.State, out.Text = p.badge(api.ToneFailed, "refused"), p.Say(why)
 	}
 	return out, true

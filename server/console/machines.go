@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/target"
@@ -16,7 +17,7 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 		return []api.Section{{Note: p.Say("No machine of this application is in a cloud that charges for it.")}}, err
 	}
 	record := p.Current()
-	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]string{bill.String()}, advice...)...)}
+	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]string{bill.String()}, i18n.Strings(advice)...)...)}
 	total.Facts = known(p.fact("Monthly budget", record.Target[target.Budget]), p.fact("Date of the prices", bill.Date),
 		p.timeFact("Machines expire", record.RecordedStatus().Expires))
 	parts := api.Card{Title: p.Say("Monthly costs of the parts")}

@@ -6,8 +6,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
 // timelineWidth is the number of columns of the table of a simulated rollout.
@@ -19,7 +22,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	if err != nil {
 		return nil, err
 	}
-	card := api.Card{Title: p.Say("Steps"), Output: p.sayAll(plan.Lines...)}
+	card := api.Card{Title: p.Say("Steps"), Output: p.sayAll(planline.Strings(plan.Lines)...)}
 	section := api.Section{Note: p.Say("The plan compares the deployment with the files on the host of the manager.")}
 	if q.Back {
 		section.Note = p.Say("This plan returns to an earlier release.")
@@ -31,7 +34,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	}
 	switch {
 	case plan.Conflict != nil:
-		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)}, p.sayAll(plan.Conflict.Lines()...)
+		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)}, p.sayAll(planline.Strings(present.Conflict(*plan.Conflict))...)
 	case plan.Rollout != nil && !plan.Settings: // these files are applied already
 		card.Badges = []api.Badge{p.rolloutBadge(*plan.Rollout)}
 		card.Links = []api.PageLink{p.linkTo("Show the rollout", url.Values{"view": {"rollout"}})}
@@ -46,9 +49,9 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 		return []api.Section{section}, nil
 	}
 	if r, err := p.Rehearse(ctx, query); err == nil { // the plan does not depend on it
-		if section.Cards[0].Output = append(p.sayAll(r.Visitor.Lines()...), card.Output...); !r.Quick {
+		if section.Cards[0].Output = append(p.sayAll(planline.Strings(present.Visitor(r.Visitor))...), card.Output...); !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
-				Title: p.Say("Simulation"), Lines: p.sayAll(r.Lines()...), Output: r.Timeline(timelineWidth),
+				Title: p.Say("Simulation"), Lines: p.sayAll(planline.Strings(present.Rehearsal(r))...), Output: present.Timeline(r, timelineWidth, i18n.Text.String),
 			})
 		}
 	}

@@ -100,7 +100,7 @@ func (p presenter) release(r api.Release) api.Card {
 	if more := r.Changed - len(r.Changes); more > 0 {
 		changes += fmt.Sprintf(" (+%d)", more)
 	}
-	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.sayAll(r.Reason)}
+	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.sayAll(r.Reason.String())}
 	card.Facts = known(p.timeFact("Date", r.Applied), p.fact("By", r.By), p.fact("Changes", changes),
 		p.fact("Returns to", p.releaseName(api.ReleaseName{Number: r.Returns})))
 	if r.Current {

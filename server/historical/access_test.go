@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest/fixture"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -150,7 +151,7 @@ func (oneMachine) Estimate(
 	_ context.Context, _ string, t *template.Template, _ func(string) bool,
 ) (e platform.Estimate, _ error) {
 	if len(slices.Collect(platform.Machines(t.App))) > 1 {
-		e.Expenses = &api.Expenses{Refused: []string{"over the budget"}}
+		e.Expenses = &api.Expenses{Refused: i18n.PendingAll([]string{"over the budget"})}
 	}
 	return e, nil
 }

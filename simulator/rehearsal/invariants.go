@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/simulator/property"
@@ -41,7 +43,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 			}
 			at := slices.IndexFunc(causes, func(p property.Presence) bool { return c.concerns(l, p.Component) })
 			if found[k] = at >= 0; found[k] {
-				v := api.Violation{Invariant: l.Cite(), Number: shownNumber(x.plan, m.begun), Path: causes[at].Path}
+				v := api.Violation{Invariant: i18n.Pending(l.Cite()), Number: shownNumber(x.plan, m.begun), Path: causes[at].Path}
 				list = append(list, v)
 			}
 		}
@@ -59,14 +61,14 @@ func shownNumber(p plan.Plan, step int) int {
 }
 
 func isViolated(r *api.Rehearsal, cited string) bool {
-	return slices.ContainsFunc(r.Violations, func(v api.Violation) bool { return v.Invariant == cited })
+	return slices.ContainsFunc(r.Violations, func(v api.Violation) bool { return v.Invariant.String() == cited })
 }
 
 // holding describes the invariants that held at the start, and that no step has broken.
 func holding(r *api.Rehearsal, lines []rollout.Line) (texts []string) {
 	for _, l := range lines {
 		switch {
-		case isViolated(r, l.Cite()) || slices.Contains(r.BrokenBefore, l.Cite()):
+		case isViolated(r, l.Cite()) || slices.Contains(r.BrokenBefore, i18n.Pending(l.Cite())):
 		case l.Kind == rollout.AtLeast:
 			texts = append(texts, fmt.Sprintf("never fewer than %s %s", l.Amount, l.Subject))
 		case l.Kind == rollout.AtMost:
@@ -128,11 +130,11 @@ func servesNobody(g *model.Graph, typ string) bool {
 // succeeds, or an invariant that it breaks without any fault.
 func Refusal(s Scene) *api.Conflict {
 	if c := s.Plan.Conflict; c != nil {
-		refusal := &api.Conflict{Headline: c.Headline(), Reasons: c.Reasons}
+		refusal := &api.Conflict{Headline: i18n.Pending(c.Headline()), Reasons: i18n.PendingAll(c.Reasons)}
 		for _, cure := range c.Cures {
 			s.Plan = cure.Plan
 			if r := simulate(s); r.Violations == nil && !r.Abandoned && r.Unfinished == "" {
-				refusal.Cures = append(refusal.Cures, api.Cure{Text: cure.Text, Gaps: r.Gaps()})
+				refusal.Cures = append(refusal.Cures, api.Cure{Kind: kindOf(cure), Text: i18n.Pending(cure.Text), Gaps: r.Gaps()})
 			}
 		}
 		return refusal
@@ -142,8 +144,18 @@ func Refusal(s Scene) *api.Conflict {
 	}
 	var refusal *api.Conflict
 	for _, v := range simulate(s).Violations {
-		refusal = cmp.Or(refusal, &api.Conflict{Headline: "the simulated rollout breaks " + v.Invariant})
-		refusal.Reasons = append(refusal.Reasons, v.String())
+		refusal = cmp.Or(refusal, &api.Conflict{Headline: i18n.Textf("the simulated rollout breaks %s", v.Invariant)})
+		refusal.Reasons = append(refusal.Reasons, present.Violation(v))
 	}
 	return refusal
+}
+
+func kindOf(c plan.Cure) api.CureKind {
+	switch {
+	case c.Back:
+		return api.CureBackAtOnce
+	case c.AtOnce:
+		return api.CurePushAtOnce
+	}
+	return api.CureEdit
 }

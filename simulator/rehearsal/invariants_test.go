@@ -8,10 +8,13 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -59,7 +62,8 @@ func release(t testing.TB, lines string, changed ...string) Scene {
 }
 
 func report(s Scene, r api.Rehearsal) string {
-	return strings.Join(slices.Concat(s.Plan.Lines(), r.Timeline(100), r.Lines(), r.FaultLines()), "\n")
+	return strings.Join(slices.Concat(planline.Strings(s.Plan.Lines()), present.Timeline(r, 100, i18n.Text.String),
+		planline.Strings(present.Rehearsal(r)), planline.Strings(present.Faults(r))), "\n")
 }
 
 func TestStrategiesKeepTheirInvariantsWithFaults(t *testing.T) {
@@ -108,7 +112,7 @@ func TestWrongPlanIsRefused(t *testing.T) {
 		"never Balancer without Web":       "roll Web by 3",
 	} {
 		c := Refusal(unguarded(release(t, planned, "Web", "Schema"), broken))
-		if c == nil || c.Headline != `the simulated rollout breaks "`+broken+`" (application.rollout:1)` {
+		if c == nil || c.Headline != i18n.Textf("the simulated rollout breaks \"%s\" (application.rollout:1)", broken) {
 			t.Errorf("%s: %+v", broken, c)
 		}
 	}
@@ -135,7 +139,7 @@ func TestOnlyCuresThatWorkAreNamed(t *testing.T) {
 	s := release(t, "at least 2 Web", "DB")
 	wrong := unguarded(Scene{Plan: s.Plan.Conflict.Cures[0].Plan}, "at least 1 Web").Plan
 	s.Plan.Conflict.Cures = append(s.Plan.Conflict.Cures, plan.Cure{Text: "hope", Plan: wrong})
-	text := strings.Join(Refusal(s).Lines(), "\n")
+	text := strings.Join(planline.Strings(present.Conflict(*Refusal(s))), "\n")
 	if !strings.Contains(text, "This gives a plan: push --at-once\n") || !strings.Contains(text, "no Web serves") ||
 		strings.Contains(text, "hope") {
 		t.Error(text)

@@ -9,7 +9,9 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -112,7 +114,7 @@ if an agent is killed at step 8, check /app2/tomcat/guestbook`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Rehearse(c.scene)
-			if got := strings.Join(append(r.Lines(), r.FaultLines()...), "\n"); got != c.want {
+			if got := strings.Join(append(planline.Strings(present.Rehearsal(r)), planline.Strings(present.Faults(r))...), "\n"); got != c.want {
 				t.Errorf("got\n%s\nwant\n%s\nplan\n%s", got, c.want, c.scene.Plan)
 			}
 			if r.Started != r.Of || r.Cuts == 0 {
@@ -160,7 +162,7 @@ func TestUnsafeSteps(t *testing.T) {
 		Descriptor: app.Descriptor, Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses(), Files: app.Instances, Scripts: app.Scripts,
 	})
 	r := Rehearse(s)
-	text := strings.Join(r.FaultLines(), "\n")
+	text := strings.Join(planline.Strings(present.Faults(r)), "\n")
 	if r.Safe != 0 || r.Cuts != 1 || !strings.HasPrefix(text, "if the network is cut at step 1, check /app1, ") {
 		t.Error(text)
 	}

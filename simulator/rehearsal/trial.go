@@ -144,7 +144,7 @@ func (r *result) run(t trial) {
 	}
 	r.Faults++
 	for _, v := range violations(newCensus(s, x, r.ages), x, stepsAfter(s.Plan, earlier)) {
-		if v.Trial = name; !isViolated(&r.Rehearsal, v.Invariant) {
+		if v.Trial = name; !isViolated(&r.Rehearsal, v.Invariant.String()) {
 			r.Violations = append(r.Violations, v)
 		}
 	}

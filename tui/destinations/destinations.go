@@ -11,8 +11,10 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -85,7 +87,7 @@ func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machin
 	if err != nil && api.Arg(err, api.ArgUnbuilt) == "" { // the images are built when it is opened, then it has a plan
 		to.Off = err.Error()
 	}
-	to.Steps, to.Remarks = p.Lines, len(p.Lines)-p.Doable
+	to.Steps, to.Remarks = planline.Strings(p.Lines), len(p.Lines)-p.Doable
 	if p.Blocked() != nil {
 		to.Remarks = len(p.Lines)
 	}
@@ -145,7 +147,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 	}
 	if p, err := addPlan(ctx, c, &place, ""); err == nil && p.Blocked() == nil {
 		if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
-			place.Rehearsal, place.Faults = append(r.Visitor.Lines(), r.Lines()...), r.FaultLines()
+			place.Rehearsal, place.Faults = append(planline.Strings(present.Visitor(r.Visitor)), planline.Strings(present.Rehearsal(r))...), planline.Strings(present.Faults(r))
 		}
 	}
 	return place

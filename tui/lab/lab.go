@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -91,7 +92,8 @@ func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, erro
 		c: in.Client, in: in, began: time.Now(), reasons: map[string]string{}, news: make(chan struct{}, 1),
 		requests: make(chan func(context.Context) error, 256), copied: make(chan struct{}, 1), failedAt: map[string]time.Time{},
 	}
-	_, err := r.c.Manage(ctx, in.Manager, func(text string) {
+	_, err := r.c.Manage(ctx, in.Manager, func(words i18n.Text) {
+		text := words.String()
 		r.report(text)
 		if progress != nil {
 			progress(text)
@@ -297,7 +299,7 @@ func (r *Run) End() live.Work {
 	return func(ctx context.Context, progress func(string)) (err error) {
 		var removal api.Removal
 		r.end("it was taken down", func() {
-			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, progress)
+			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, func(t i18n.Text) { progress(t.String()) })
 			err = errors.Join(err, r.in.Disconnect())
 		})
 		if err == nil && removal.Unclean != nil {

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -130,18 +133,18 @@ type proposal struct {
 // planOf converts a plan for the terminal.
 func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
-		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
+		Steps: planline.Strings(p.Lines), Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
 		Confirm: p.Confirm, Ordered: p.Phases > 0, Conflict: p.Conflict != nil, AtOnce: q.AtOnce, Own: proposal{p, q},
 	}
 	if p.Conflict != nil {
-		plan.Steps = p.Conflict.Lines()
+		plan.Steps = planline.Strings(present.Conflict(*p.Conflict))
 	}
 	if p.Blocked() != nil { // the manager would do none of the steps
 		plan.Doable = 0
 		return plan
 	}
 	if first := firstStep(p); first != "" {
-		plan.Steps, plan.Doable = slices.Concat([]string{first}, p.Lines), p.Doable+1
+		plan.Steps, plan.Doable = slices.Concat([]string{first}, plan.Steps), p.Doable+1
 	} else if p.Empty {
 		return live.Plan{}
 	}
@@ -178,7 +181,7 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 			}
 		}
 		if restarts(p.Plan) {
-			if err := r.c.AwaitAgents(ctx, progress); err != nil {
+			if err := r.c.AwaitAgents(ctx, func(t i18n.Text) { progress(t.String()) }); err != nil {
 				return err
 			}
 		}
@@ -187,8 +190,8 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}
-		progress("doing " + accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, api.IsStep))])
-		revision, err := r.c.Apply(ctx, q, progress)
+		progress("doing " + accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, live.IsStep))])
+		revision, err := r.c.Apply(ctx, q, func(t i18n.Text) { progress(t.String()) })
 		if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan
 		}

@@ -7,8 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -28,7 +30,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		p := api.Plan{Outdated: tt.outdated, Digest: "shown"}
 		p.Empty, p.Retargeted, p.Settings = tt.empty, tt.retargeted, tt.settings
 		if !tt.empty {
-			p.Lines, p.Doable = []string{"+ add"}, 1
+			p.Lines, p.Doable = []planline.Line{planline.Additionf("add")}, 1
 		}
 		approve := func(a api.Approval) error { // as the server does
 			err := p.Is(a.Shown)
@@ -71,7 +73,10 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 
 // A plan that the manager refuses has no step to accept, and restarts no manager.
 func TestRefusedPlanHasNoStep(t *testing.T) {
-	p := api.Plan{Lines: []string{api.Refusal + "no", "1  stop /vm/server"}, Doable: 1, Blockers: []string{"no"}}
+	p := api.Plan{
+		Lines:  []planline.Line{planline.Refusalf("no"), {Kind: planline.Step, Text: "1  stop /vm/server"}},
+		Doable: 1, Blockers: i18n.PendingAll([]string{"no"}),
+	}
 	p.Retargeted = true
 	if plan := new(Run).planOf(p, api.PlanQuery{}); plan.Doable != 0 || plan.Restart != nil || len(plan.Steps) != 2 {
 		t.Errorf("%+v", plan)
@@ -88,9 +93,9 @@ func TestConflictThenAtOnce(t *testing.T) {
 			applied = *q
 			return nil
 		case *api.PlanQuery:
-			answer = api.Plan{Conflict: &api.Conflict{Headline: "no rollout"}, Blockers: []string{"no rollout"}}
+			answer = api.Plan{Conflict: &api.Conflict{Headline: "no rollout"}, Blockers: i18n.PendingAll([]string{"no rollout"})}
 			if q.AtOnce {
-				answer = api.Plan{Lines: []string{"1  upgrade /vm/web"}, Doable: 1, Phases: 1}
+				answer = api.Plan{Lines: []planline.Line{{Kind: planline.Step, Text: "1  upgrade /vm/web"}}, Doable: 1, Phases: 1}
 			}
 		}
 		text, _ := json.Marshal(answer)

@@ -11,7 +11,9 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -137,7 +139,7 @@ type Plan struct {
 // SetRehearsal adds the result of its simulation to a plan.
 func (p *Plan) SetRehearsal(r api.Rehearsal) {
 	if p.Timeline = r; !r.Quick {
-		p.Rehearsal, p.Faults = r.Lines(), r.FaultLines()
+		p.Rehearsal, p.Faults = planline.Strings(present.Rehearsal(r)), planline.Strings(present.Faults(r))
 	}
 }
 

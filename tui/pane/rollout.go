@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
@@ -85,7 +87,7 @@ func RolloutTag(t *theme.Theme, s manager.Status) (string, theme.Role) {
 // a plan without phases.
 func ServingTable(t *theme.Theme, r api.Rehearsal, width int) []string {
 	const longerLabels = 5 // in French
-	rows := r.Timeline(width - longerLabels)
+	rows := present.Timeline(r, width-longerLabels, i18n.Text.String)
 	if rows == nil {
 		return nil
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -44,11 +46,11 @@ func (s *Session) ProposeAtOnce(want *model.Application) func(context.Context) (
 func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, error) {
 	d := s.plan(want)
 	p := live.Plan{
-		Steps: d.Lines(), Doable: shownSteps(d), Undeploys: d.Destroys() > 0, Own: proposal{want.App, d},
+		Steps: planline.Strings(d.Lines()), Doable: shownSteps(d), Undeploys: d.Destroys() > 0, Own: proposal{want.App, d},
 		Ordered: len(d.Phases) > 0, Conflict: d.Conflict != nil, AtOnce: want.AtOnce,
 	}
 	if p.Ordered {
-		p.Steps = append(p.Steps, d.Notes()...)
+		p.Steps = append(p.Steps, planline.Strings(d.Notes())...)
 	}
 	return func(context.Context) (live.Plan, error) { return p, nil }
 }
@@ -74,7 +76,7 @@ func (s *Session) Rehearse(fresh func() World, p *live.Plan) live.Work {
 		defer cancel()
 		scene.Enough = func() bool { return limited.Err() != nil }
 		if c := rehearsal.Refusal(scene); c != nil {
-			*p = live.Plan{Steps: c.Lines(), Conflict: true, AtOnce: p.AtOnce}
+			*p = live.Plan{Steps: planline.Strings(present.Conflict(*c)), Conflict: true, AtOnce: p.AtOnce}
 		} else {
 			p.SetRehearsal(rehearsal.Rehearse(scene))
 		}

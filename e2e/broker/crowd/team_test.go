@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -52,7 +53,7 @@ func measureTeam(b *testing.B, count int, follow func(*reader, context.Context, 
 	first, err := owner.View(ctx)
 	must(b, err)
 	begun := time.Now()
-	_, err = owner.Apply(ctx, api.ApplyRequest{Started: true}, func(string) {})
+	_, err = owner.Apply(ctx, api.ApplyRequest{Started: true}, func(i18n.Text) {})
 	must(b, err)
 	started := time.Since(begun)
 	for i := 0; b.Loop(); i++ {

@@ -8,7 +8,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -40,8 +39,9 @@ func Stream[Q, V any](ctx context.Context, c *Client, route api.Route[Q, V], q Q
 		if part, raw := any(&value).(*api.Bytes); raw {
 			*part = api.Bytes(text)
 		} else if err := i18n.Unmarshal(text, &value); err != nil {
-			return fmt.Errorf("read the response to %s: %w", route, err)
+			return i18n.Errorf("read the response to %s: %w", route, err)
 		}
+		classify(&value)
 		return take(value)
 	}
 	err := c.Transport(api.WithCaller(ctx, caller), request, decode)
@@ -111,7 +111,7 @@ func (c *Client) AwaitStarted(ctx context.Context) error {
 }
 
 // Apply applies a plan, and returns the revision if q asks for it. If not everything starts, the error is api.ErrStuck.
-func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(string)) (revision uint64, err error) {
+func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(i18n.Text)) (revision uint64, err error) {
 	var stuck error
 	err = Stream(ctx, c, api.PostApply, q, func(part api.ApplyPart) error {
 		if revision = part.Revision; part.Stuck {
@@ -126,7 +126,7 @@ func (c *Client) Apply(ctx context.Context, q api.ApplyRequest, progress func(st
 }
 
 // Manage makes sure that a manager runs, and reports whether one was started for that.
-func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func(string)) (started bool, err error) {
+func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (started bool, err error) {
 	err = Stream(ctx, c, api.PostManager, q, func(part api.ManagerPart) error {
 		if started = part.Started; part.Text != "" {
 			progress(part.Text)
@@ -137,7 +137,7 @@ func (c *Client) Manage(ctx context.Context, q api.ManagerRequest, progress func
 }
 
 // Remove removes the application.
-func (c *Client) Remove(ctx context.Context, q api.RemovalRequest, progress func(string)) (r api.Removal, err error) {
+func (c *Client) Remove(ctx context.Context, q api.RemovalRequest, progress func(i18n.Text)) (r api.Removal, err error) {
 	err = Stream(ctx, c, api.PostRemoval, q, func(part api.RemovalPart) error {
 		if part.Removed != nil {
 			r = *part.Removed

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -14,7 +15,7 @@ import (
 )
 
 // ErrCommandFailed is the error of RunCommand if an instruction failed.
-var ErrCommandFailed = errors.New("the command failed")
+var ErrCommandFailed = i18n.Errorf("the command failed")
 
 // PreviewCommand returns the instructions that a command would execute in a deployment now.
 func (c *Client) PreviewCommand(ctx context.Context, name string, given map[string]string) ([]status.Outcome, error) {

@@ -3,10 +3,10 @@ package client
 import (
 	"archive/tar"
 	"context"
-	"errors"
 	"io"
 	"io/fs"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -28,7 +28,7 @@ func (c *Client) SendFiles(ctx context.Context, fsys fs.FS) (digest string, err 
 		return "", err
 	}
 	if upload, err = Get(ctx, c, api.PostFiles, list); err == nil && len(upload.Missing) > 0 {
-		err = errors.New("send the files: they changed meanwhile; try again")
+		err = i18n.Errorf("send the files: they changed meanwhile; try again")
 	}
 	return upload.Digest, err
 }

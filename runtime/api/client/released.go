@@ -4,10 +4,9 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -29,7 +28,7 @@ type releasedLine struct {
 func callReleased(ctx context.Context, socket string, r Request, take Take) error {
 	do, known := releasedNames[r.String()]
 	if !known {
-		return fmt.Errorf("the program that manages the deployment is an older version of roboconf: %w", api.ErrOldManager)
+		return i18n.Errorf("the program that manages the deployment is an older version of roboconf: %w", api.ErrOldManager)
 	}
 	conn, err := dial(ctx, socket)
 	if err != nil {
@@ -38,7 +37,7 @@ func callReleased(ctx context.Context, socket string, r Request, take Take) erro
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })()
 	if err := json.NewEncoder(conn).Encode(map[string]any{"do": do, "with": r.Parameters}); err != nil {
-		return fmt.Errorf("ask for %s: %w", do, err)
+		return i18n.Errorf("ask for %s: %w", do, err)
 	}
 	in := bufio.NewScanner(conn)
 	in.Buffer(make([]byte, 0, 64<<10), longestLine)
@@ -46,9 +45,9 @@ func callReleased(ctx context.Context, socket string, r Request, take Take) erro
 		var l releasedLine
 		switch err := json.Unmarshal(in.Bytes(), &l); {
 		case err != nil:
-			return fmt.Errorf("read the answer: %w", err)
+			return i18n.Errorf("read the answer: %w", err)
 		case l.Error != "":
-			return errors.New(l.Error)
+			return i18n.Errorf("%s", l.Error)
 		case l.End:
 			return nil
 		}
@@ -59,5 +58,5 @@ func callReleased(ctx context.Context, socket string, r Request, take Take) erro
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return errors.New("the program ended before its answer did")
+	return i18n.Errorf("the program ended before its answer did")
 }

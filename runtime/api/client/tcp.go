@@ -13,11 +13,12 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
 // ErrConnection reports that a manager on another host cannot be reached, or not any more.
-var ErrConnection = errors.New("the connection failed")
+var ErrConnection = i18n.Errorf("the connection failed")
 
 // Login is what a client needs for a manager on TCP.
 type Login struct {
@@ -32,10 +33,10 @@ func ParseAddress(address string) (*url.URL, error) {
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" ||
 		*u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
 		// The text is not repeated, because it may be a token or a link.
-		return nil, errors.New("the address of a manager is written https://HOST:PORT, with nothing before or after it")
+		return nil, i18n.Errorf("the address of a manager is written https://HOST:PORT, with nothing before or after it")
 	}
 	if host := u.Hostname(); u.Scheme == "http" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
-		return nil, fmt.Errorf("%s would get the token unencrypted: use https, because http is only for this host", u)
+		return nil, i18n.Errorf("%s would get the token unencrypted: use https, because http is only for this host", u)
 	}
 	return u, nil
 }
@@ -48,12 +49,12 @@ func TCP(l Login) (_ Transport, disconnect func(), err error) {
 		return nil, nil, err
 	}
 	if t.token == "" || strings.ContainsFunc(t.token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return nil, nil, errors.New("that is no token: give only the word that roboconf token add has printed")
+		return nil, nil, i18n.Errorf("that is no token: give only the word that roboconf token add has printed")
 	}
 	t.http.Proxy, t.http.ForceAttemptHTTP2, t.http.TLSHandshakeTimeout = http.ProxyFromEnvironment, true, dialTimeout
 	t.http.DialContext = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	if l.Fingerprint != "" && t.address.Scheme != "https" {
-		return nil, nil, fmt.Errorf("%s has no certificate: use https, or leave the fingerprint out", t.address)
+		return nil, nil, i18n.Errorf("%s has no certificate: use https, or leave the fingerprint out", t.address)
 	} else if l.Fingerprint != "" {
 		if t.http.TLSClientConfig, err = pinned(l.Fingerprint); err != nil {
 			return nil, nil, err
@@ -68,11 +69,11 @@ func pinned(fingerprint string) (*tls.Config, error) {
 	digits := strings.ReplaceAll(strings.TrimPrefix(strings.ToLower(strings.TrimSpace(fingerprint)), "sha256:"), ":", "")
 	want, err := hex.DecodeString(digits)
 	if err != nil || len(want) != sha256.Size {
-		return nil, errors.New("a fingerprint is written sha256: and 64 hexadecimal digits")
+		return nil, i18n.Errorf("a fingerprint is written sha256: and 64 hexadecimal digits")
 	}
 	return &tls.Config{InsecureSkipVerify: true, VerifyConnection: func(c tls.ConnectionState) error {
 		if has := sha256.Sum256(c.PeerCertificates[0].Raw); has != [sha256.Size]byte(want) {
-			return fmt.Errorf("its certificate has the fingerprint sha256:%x, not sha256:%x, so the token was not sent; "+
+			return i18n.Errorf("its certificate has the fingerprint sha256:%x, not sha256:%x, so the token was not sent; "+
 				"ask its administrator whether it has a new one", has, want)
 		}
 		return nil
@@ -90,7 +91,7 @@ func (t *tcpTransport) send(ctx context.Context, r Request, take Take) error {
 	err := watched(ctx, t.ping, func(ctx context.Context) error { return send(ctx, t, r, take) })
 	switch {
 	case errors.Is(err, api.ErrUnresponsive):
-		return fmt.Errorf("the manager at %s %w within %s", t.address, err, api.Timeout(ctx))
+		return i18n.Errorf("the manager at %s %w within %s", t.address, err, api.Timeout(ctx))
 	case errors.Is(err, api.ErrEnded):
 		return t.failed("it ended before the response was complete")
 	case errors.Is(err, api.ErrOldManager):
@@ -131,7 +132,7 @@ func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func (t *tcpTransport) failed(reason string) error {
-	return fmt.Errorf("ask %s: %w: %s", t.address, ErrConnection, reason)
+	return i18n.Errorf("ask %s: %w: %s", t.address, ErrConnection, reason)
 }
 
 // explain says why a request was not answered, and what to do.

@@ -75,7 +75,7 @@ func watched(ctx context.Context, ping func(context.Context), request func(conte
 func dial(ctx context.Context, socket string) (net.Conn, error) {
 	conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, "unix", socket)
 	if err != nil {
-		return nil, fmt.Errorf("call the program at %s: %w: %w", socket, api.ErrNoManager, err)
+		return nil, i18n.Errorf("call the program at %s: %w: %w", socket, api.ErrNoManager, err)
 	}
 	return conn, nil
 }
@@ -98,7 +98,7 @@ func Over(conn net.Conn) Transport {
 func send(ctx context.Context, transport http.RoundTripper, r Request, take Take) error {
 	req, err := r.http(ctx)
 	if err != nil {
-		return fmt.Errorf("call %s: %w", r.Path, err)
+		return i18n.Errorf("call %s: %w", r.Path, err)
 	}
 	res, err := transport.RoundTrip(req)
 	switch {
@@ -107,7 +107,7 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	case errors.Is(err, api.ErrNoManager), errors.Is(err, ErrConnection):
 		return err
 	case err != nil:
-		return fmt.Errorf("call %s: %w before it answered: %w", r.Path, api.ErrEnded, err)
+		return i18n.Errorf("call %s: %w before it answered: %w", r.Path, api.ErrEnded, err)
 	}
 	defer res.Body.Close()
 	if r.Media != "" && res.StatusCode == http.StatusOK {
@@ -119,7 +119,7 @@ func send(ctx context.Context, transport http.RoundTripper, r Request, take Take
 	missing := res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed
 	if missing && (!coded || e.Is(api.ErrRefused) || e.Is(api.ErrNoRoute) || e.Is(api.ErrMethod)) {
 		const text = "the program that manages the deployment does not know %q; it is another version of roboconf: %w"
-		return fmt.Errorf(text, r.String(), api.ErrOldManager)
+		return i18n.Errorf(text, r.String(), api.ErrOldManager)
 	}
 	return cmp.Or(ctx.Err(), err)
 }
@@ -159,7 +159,7 @@ func values(body io.Reader, take Take) error {
 		if bytes.HasPrefix(line, []byte(`{"error":`)) { // no value begins with this field
 			e := api.Error{Code: api.ErrRefused.Code} // older managers send none
 			if err := i18n.Unmarshal(line, &e); err != nil {
-				return fmt.Errorf("read the response: %w", err)
+				return i18n.Errorf("read the response: %w", err)
 			}
 			return &e
 		}
@@ -168,9 +168,9 @@ func values(body io.Reader, take Take) error {
 		}
 	}
 	if err := in.Err(); errors.Is(err, bufio.ErrTooLong) {
-		return fmt.Errorf("read the response: %w", err)
+		return i18n.Errorf("read the response: %w", err)
 	} else if err != nil {
-		return fmt.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
+		return i18n.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
 	}
 	return nil
 }
@@ -187,7 +187,7 @@ func parts(body io.Reader, take Take) error {
 		if errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
+			return i18n.Errorf("read the response: %w before it was complete: %w", api.ErrEnded, err)
 		}
 	}
 }

@@ -3,11 +3,11 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -23,7 +23,7 @@ type Tunnel struct {
 func (c *Client) OpenTunnel(ctx context.Context) (*Tunnel, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("open a port for the browser: %w", err)
+		return nil, i18n.Errorf("open a port for the browser: %w", err)
 	}
 	t := &Tunnel{Address: "http://" + l.Addr().String()}
 	ctx, end := context.WithCancelCause(ctx)

@@ -3,18 +3,18 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/status"
 )
 
 // errEnough ends a response that the client has no more use for.
-var errEnough = errors.New("the client has what it needs")
+var errEnough = i18n.Errorf("the client has what it needs")
 
 // Events passes the events after a revision to take, until ctx or the manager ends.
 func (c *Client) Events(ctx context.Context, q api.EventQuery, take func(feed.Event) error) error {
@@ -54,7 +54,7 @@ const (
 
 // AwaitAgents waits until the manager has heard each agent or given it up, so that a plan begins with the present
 // states. It returns at the latest when agents have had the time to connect again.
-func (c *Client) AwaitAgents(ctx context.Context, progress func(string)) error {
+func (c *Client) AwaitAgents(ctx context.Context, progress func(i18n.Text)) error {
 	within, cancel := context.WithTimeout(ctx, agentTimeout)
 	defer cancel()
 	var hint *time.Timer
@@ -64,7 +64,7 @@ func (c *Client) AwaitAgents(ctx context.Context, progress func(string)) error {
 			return errEnough
 		}
 		if hint == nil {
-			text := fmt.Sprintf("waiting for the agents of %s; they connect within %s",
+			text := i18n.Textf("waiting for the agents of %s; they connect within %s",
 				strings.Join(v.App.SilentMachines(), ", "), status.Returning)
 			hint = time.AfterFunc(hintAfter, func() {
 				defer close(hinted)

@@ -1,9 +1,9 @@
 package release
 
 import (
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -74,30 +74,30 @@ func (p *Choice) Compare(t *template.Template, app api.App) {
 }
 
 // RolloutNote returns the line of a plan that says what becomes of an open rollout; "" for nothing.
-func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) i18n.Text {
+func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 	switch {
 	case p.Resumes && r.State == manager.RolloutPaused:
-		return i18n.Textf("this continues rollout %d, which has these files and is paused", r.ID)
+		return planline.Notef("this continues rollout %d, which has these files and is paused", r.ID)
 	case p.Resumes:
-		return i18n.Textf("this follows rollout %d, which has these files and is running", r.ID)
+		return planline.Notef("this follows rollout %d, which has these files and is running", r.ID)
 	case r.Open() && r.NoReturn != "" && !empty:
-		return i18n.Textf("! this replaces rollout %d past its point of no return, and cannot be aborted either", r.ID)
+		return planline.Warningf("this replaces rollout %d past its point of no return, and cannot be aborted either", r.ID)
 	case r.HasSteps() && (!p.Same || !empty):
-		return i18n.Textf("this replaces rollout %d, which is %s", r.ID, r.State)
+		return planline.Notef("this replaces rollout %d, which is %s", r.ID, r.State)
 	}
-	return ""
+	return planline.Line{}
 }
 
 // ForeignNote returns the line of a plan that says that the folder of the application may be out of date; "" if not.
-func (p Choice) ForeignNote() i18n.Text {
+func (p Choice) ForeignNote() planline.Line {
 	switch now := p.Kept.Current(); {
 	case p.Deployed:
-		return i18n.Textf("this plan has the files of release %d, which %s has sent", now.Number, now.By)
+		return planline.Notef("this plan has the files of release %d, which %s has sent", now.Number, now.By)
 	case now.Foreign && !p.Foreign && !p.Same:
-		return i18n.Textf("! %s has sent release %d from another folder; "+
+		return planline.Warningf("%s has sent release %d from another folder; "+
 			"this undoes its changes unless your files have them", now.By, now.Number)
 	}
-	return ""
+	return planline.Line{}
 }
 
 // Automatic reports whether a Tracker wants the files, to leave a release that failed or was aborted.

@@ -69,7 +69,7 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason st
 	case r.abortedIn(app) && rollout.Back && rollout.Reason != onRequest: // by a gate
 		return api.ReleaseAborted, rollout.Reason
 	case r.abortedIn(app):
-		return api.ReleaseAborted, r.Reason
+		return api.ReleaseAborted, r.Reason.String()
 	case own && rollout.Open() && (rollout.Failed || rollout.Back || rollout.State == manager.RolloutStalled):
 		if r.Result != api.ReleaseFailed { // the reason of a stalled rollout may change all the time
 			return api.ReleaseFailed, rollout.Reason
@@ -83,7 +83,7 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason st
 	case stuck && r.Result == api.ReleasePending:
 		return api.ReleaseFailed, failureIn(app)
 	}
-	return r.Result, r.Reason
+	return r.Result, r.Reason.String()
 }
 
 // Outcome says why a release is left.

@@ -27,7 +27,7 @@ type Application[P any] interface {
 	// Await is Wait that returns api.ErrStuck when instances stop making progress.
 	Await(ctx context.Context, holds func(api.App) bool) error
 	// Follow waits until a rollout is done. It returns ErrRolloutReplaced after another one has begun.
-	Follow(ctx context.Context, rollout int, progress func(i18n.Text)) error
+	Follow(ctx context.Context, rollout int, progress func(api.ApplyPart)) error
 	// Return begins a release with earlier files, under the lock of the Tracker. It sets To, Stuck, Plan and Err.
 	Return(ctx context.Context, w Wanted) Rollback[P]
 	// Status returns its state for clients.
@@ -114,7 +114,7 @@ func (t *Tracker[P]) awaitConfirmation(ctx context.Context) {
 
 // Await waits until the rollout of a release is done; 0 is the current one. It returns api.ErrStuck if that
 // cannot go on, and api.ErrReplaced after another release has begun. Rollback tells what follows from an error.
-func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(i18n.Text)) error {
+func (t *Tracker[P]) Await(ctx context.Context, number int, progress func(api.ApplyPart)) error {
 	ctx, cancel := t.hooks.UntilEnd(ctx)
 	defer cancel()
 	for {
@@ -152,9 +152,9 @@ func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 		return now, err
 	}
 	list = list.withCurrent(func(r *Release) {
-		r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, reason
+		r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, i18n.Pending(reason)
 	})
-	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason != now.Reason {
+	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason != now.Reason.String() {
 		t.hooks.Failed(list.Current())
 	}
 	if err := t.save(list); err != nil {

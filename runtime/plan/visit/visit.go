@@ -1,7 +1,11 @@
 // Package visit describes what the visitors of an application notice of a change.
 package visit
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
 
 // Result is what a simulated visitor has seen.
 type Result struct {
@@ -26,36 +30,39 @@ const (
 	Down     Reason = "down"  // it did not serve at the start
 )
 
-// String returns the result for users.
-func (r Result) String() string {
+// String returns the result in English.
+func (r Result) String() string { return r.Words().String() }
+
+// Words returns the result for users.
+func (r Result) Words() i18n.Text {
 	if !r.Interrupted {
 		return "no interruption"
 	}
-	text, verb := "unavailable", string(r.Reason)
-	if r.Partial {
-		text = "some requests fail"
+	cause := i18n.Textf("%s restarts", r.Component)
+	switch r.Reason {
+	case Stops:
+		cause = i18n.Textf("%s stops", r.Component)
+	case Down:
+		cause = i18n.Textf("%s is down now", r.Component)
 	}
 	if r.SlowLink {
-		text = "if a link is slow: " + text
+		return i18n.Textf("if a link is slow: %s", r.interruption(cause))
 	}
-	switch {
-	case r.Lasting:
-		text += " afterwards"
-	case r.Seconds < 120:
-		text += fmt.Sprintf(" for about %.0f s", max(r.Seconds, 1))
-	default:
-		text += fmt.Sprintf(" for about %.0f min", r.Seconds/60)
-	}
-	if r.Reason == Down {
-		verb = "is down now"
-	}
-	return text + ", because " + r.Component + " " + verb
+	return r.interruption(cause)
 }
 
-// Lines returns the line of a result; none for nil, which means that no visitor was simulated.
-func (r *Result) Lines() []string {
-	if r == nil {
-		return nil
+func (r Result) interruption(cause i18n.Text) i18n.Text {
+	lasts := fmt.Sprintf("%.0f s", max(r.Seconds, 1))
+	if r.Seconds >= 120 {
+		lasts = fmt.Sprintf("%.0f min", r.Seconds/60)
 	}
-	return []string{r.String()}
+	switch {
+	case r.Partial && r.Lasting:
+		return i18n.Textf("some requests fail afterwards, because %s", cause)
+	case r.Partial:
+		return i18n.Textf("some requests fail for about %s, because %s", lasts, cause)
+	case r.Lasting:
+		return i18n.Textf("unavailable afterwards, because %s", cause)
+	}
+	return i18n.Textf("unavailable for about %s, because %s", lasts, cause)
 }

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -107,7 +108,7 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		return nil
 	}
 	if _, err := c.checkRivals(ctx, app); errors.Is(err, errLeased) {
-		e.Refused = append(e.Refused, err.Error())
+		e.Refused = append(e.Refused, i18n.Pending(err.Error()))
 	} else if err != nil {
 		return err
 	}
@@ -122,13 +123,13 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		}
 		processor, _ := c.machines.Processor(ctx, properties) // Inspect reports a size that does not exist
 		if file := c.AgentFile(processor); processor != "" && processor != runtime.GOARCH && !platform.IsFile(file) {
-			if text := target.MissingAgent(processor, file).Error(); !slices.Contains(e.Refused, text) {
-				e.Refused = append(e.Refused, text)
+			if text := target.MissingAgent(processor, file).Error(); !slices.Contains(e.Refused, i18n.Pending(text)) {
+				e.Refused = append(e.Refused, i18n.Pending(text))
 			}
 		}
 		usages, err := c.machines.Usages(ctx, properties)
 		if err != nil {
-			e.Unread = append(e.Unread, "warning: the quotas are unknown: "+err.Error())
+			e.Unread = append(e.Unread, i18n.Pending("warning: the quotas are unknown: "+err.Error()))
 		}
 		all.add(element, usages, machines[element])
 	}
@@ -171,16 +172,16 @@ func (all quotas) report(e *api.Expenses) {
 		text := fmt.Sprintf("%s: %d of %d are used, %d more are needed", q.Name, q.Used, q.Limit, q.needed)
 		if lacks := q.Used + q.needed - q.Limit; lacks > 0 && q.needed > 0 {
 			text += fmt.Sprintf(", %d too many", lacks)
-			e.Refused = append(e.Refused, text)
+			e.Refused = append(e.Refused, i18n.Pending(text))
 		} else if float64(q.Used+q.needed) <= nearly*float64(q.Limit) {
-			e.Ample = append(e.Ample, text)
+			e.Ample = append(e.Ample, i18n.Pending(text))
 		}
-		e.Limits = append(e.Limits, text)
+		e.Limits = append(e.Limits, i18n.Pending(text))
 	}
 }
 
 // elastic says how many machines rules may add, and what these cost at most.
-func elastic(source string, dearest price.Bill) (string, error) {
+func elastic(source string, dearest price.Bill) (i18n.Text, error) {
 	p, err := preferences.Read(source)
 	if err != nil {
 		return "", err
@@ -195,13 +196,13 @@ func elastic(source string, dearest price.Bill) (string, error) {
 	case limits.Machines == 1 && dearest.Unknown > 0:
 		return "rules may add up to 1 machine, whose cost is unknown", nil
 	case limits.Machines == 1:
-		return fmt.Sprintf("rules may add up to 1 machine, for at most %.2f %s more a month",
-			dearest.Month, dearest.Currency), nil
+		return i18n.Pending(fmt.Sprintf("rules may add up to 1 machine, for at most %.2f %s more a month",
+			dearest.Month, dearest.Currency)), nil
 	case dearest.Unknown > 0:
-		return fmt.Sprintf("rules may add up to %d machines, whose costs are unknown", limits.Machines), nil
+		return i18n.Pending(fmt.Sprintf("rules may add up to %d machines, whose costs are unknown", limits.Machines)), nil
 	}
-	return fmt.Sprintf("rules may add up to %d machines, for at most %.2f %s more a month",
-		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency), nil
+	return i18n.Pending(fmt.Sprintf("rules may add up to %d machines, for at most %.2f %s more a month",
+		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency)), nil
 }
 
 // budget compares the costs of a month with a limit; "" for none. A plan without new machines is not refused,
@@ -222,9 +223,9 @@ func budget(e *api.Expenses, text string, machines int) error {
 	}
 	switch {
 	case e.Bill.Month > most && machines > 0:
-		e.Refused = append(e.Refused, "the machines cost "+share)
+		e.Refused = append(e.Refused, i18n.Pending("the machines cost "+share))
 	case e.Bill.Month > nearly*most, e.Bill.Unknown > 0:
-		e.Warning = "the machines cost " + share
+		e.Warning = i18n.Pending("the machines cost " + share)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
@@ -81,7 +82,7 @@ func TestBudget(t *testing.T) {
 			t.Fatalf("%+v: %v", tt, err)
 		}
 		fits := func(got, want string) bool { return (got != "") == (want != "") && strings.Contains(got, want) }
-		if !fits(strings.Join(e.Expenses.Refused, ""), tt.refused) || !fits(e.Expenses.Warning, tt.warning) {
+		if !fits(strings.Join(i18n.Strings(e.Expenses.Refused), ""), tt.refused) || !fits(e.Expenses.Warning.String(), tt.warning) {
 			t.Errorf("%+v: %+v", tt, e.Expenses)
 		}
 	}
@@ -117,7 +118,7 @@ func TestElasticCosts(t *testing.T) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(tt.limit), 0o600)); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := elastic(dir, tt.bill); err != nil || !strings.Contains(got, tt.want) {
+		if got, err := elastic(dir, tt.bill); err != nil || !strings.Contains(got.String(), tt.want) {
 			t.Errorf("%q: %q, %v", tt.limit, got, err)
 		}
 	}

@@ -23,7 +23,7 @@ func Entry(r api.Record) (trace.Entry, bool) {
 		if request, why, found := strings.Cut(r.Text, ": "); found && strings.HasPrefix(request, "request ") {
 			r.Text = liveWords(request) + ": " + why
 		}
-		return trace.Entry{Kind: trace.Operation, Text: api.Refusal + r.Text, Problem: true}, true
+		return trace.Entry{Kind: trace.Operation, Text: "refused: " + r.Text, Problem: true}, true
 	case "change", "restart":
 	default:
 		return trace.Entry{Kind: trace.Operation, Text: r.Text}, r.Kind == "rule" || r.Kind == "command"

@@ -282,12 +282,12 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []string) {
 	}
 	for _, line := range p.lines() {
 		said := t.Say(line)
-		if api.IsStep(line) && !p.hasPhases() || cell.Width(said) <= w {
+		if live.IsStep(line) && !p.hasPhases() || cell.Width(said) <= w {
 			rows = append(rows, said)
 			continue
 		}
 		what, why := columns(said)
-		if api.IsStep(line) && why != "" { // its text continues below itself
+		if live.IsStep(line) && why != "" { // its text continues below itself
 			margin := strings.TrimSuffix(said, why)
 			for _, part := range cell.Wrap(why, max(w-cell.Width(margin), 10)) {
 				rows, margin = append(rows, margin+part), strings.Repeat(" ", cell.Width(margin))

@@ -5,8 +5,11 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
@@ -28,11 +31,11 @@ func (p *Pane) outlook() (lines []string) {
 	if started, all := p.progress(); endpoints != nil && (started == all || !p.executing()) {
 		lines = []string{addressLabel + api.MainEndpoint(endpoints)}
 	}
-	troubles := slices.Concat(waiting.Troubles()...)
-	if costs := waiting.Costs(); len(troubles) > 0 && costs != "" {
+	troubles := planline.Strings(slices.Concat(present.Troubles(waiting)...))
+	if costs := present.Costs(waiting).String(); len(troubles) > 0 && costs != "" {
 		troubles = append(troubles, costs)
 	}
-	lines = slices.Concat(lines, waiting.Activities(p.view.Time), troubles)
+	lines = slices.Concat(lines, i18n.Strings(present.Activities(waiting, p.view.Time)), troubles)
 	for i, line := range lines {
 		lines[i] = sanitize.Plain(line)
 	}
@@ -49,7 +52,7 @@ func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 		if strings.HasPrefix(line, addressLabel) {
 			role = theme.Link
 		}
-		if strings.HasPrefix(line, api.ConsoleMark) { // it is not translated
+		if strings.HasPrefix(line, "  | ") { // it is not translated
 			g.Put(1, y, cell.Cut(line, w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 			y++
 		} else {

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform/price"
@@ -64,7 +66,7 @@ func TestEffectsComeFirst(t *testing.T) {
 	}}
 	steps := append([]string{bill.Until(time.Hour), "3  after 1 and 2  change graph  new"}, bill.Details()...)
 	p := New()
-	at := live.Destination{Steps: steps, Rehearsal: r.Lines(), Faults: r.FaultLines()}
+	at := live.Destination{Steps: steps, Rehearsal: planline.Strings(present.Rehearsal(r)), Faults: planline.Strings(present.Faults(r))}
 	p.Update(Opened{Planned: true, Destination: at})
 	const first = "stops for about 5s: /a/b ! step 1 may lose the data of /c for good takes about 25s"
 	text := shown(p, theme.Plain())

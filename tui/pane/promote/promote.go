@@ -8,7 +8,6 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/model/check"
-	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
@@ -221,7 +220,7 @@ func (p *Pane) steps() []string {
 // lines returns what the list of steps shows: first what users will notice; while a plan is executed, only its steps.
 func (p *Pane) lines() []string {
 	if p.executing() {
-		return slices.DeleteFunc(slices.Clone(p.doing), func(line string) bool { return !api.IsStep(line) })
+		return slices.DeleteFunc(slices.Clone(p.doing), func(line string) bool { return !live.IsStep(line) })
 	}
 	at, _ := p.place()
 	if !p.faults {

@@ -14,7 +14,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -148,7 +150,7 @@ func writeAlarms(w io.Writer, of appdir.Selector, alarms []string) {
 func statusRow(i api.Instance) []string {
 	details := strings.TrimSpace(addressDetails(i) + " " + conditionDetails(i))
 	if p := i.Progress; p != nil && i.Problem == "" && !i.Unknown {
-		details = strings.TrimSpace(details + " " + p.Activity + " for " + api.Elapsed(time.Since(p.Since)))
+		details = strings.TrimSpace(details + " " + p.Activity.String() + " for " + api.Elapsed(time.Since(p.Since)))
 	} else if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" && i.Unreachable == nil {
 		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0]))
 	}
@@ -306,16 +308,16 @@ func NotStarted(of appdir.Selector, i api.Instance) string {
 
 // CostsLine says which machines cost money, and how that ends; "" if none does.
 func CostsLine(w api.Waiting, of appdir.Selector) string {
-	if w.Costs() == "" {
+	if present.Costs(w).String() == "" {
 		return ""
 	}
-	return w.Costs() + "; to end that, run " + of.Command("destroy")
+	return present.Costs(w).String() + "; to end that, run " + of.Command("destroy")
 }
 
 // TroubleText returns why machines are silent, and with costs which machines cost money.
 func TroubleText(st api.Status, of appdir.Selector, costs bool) (text string) {
 	w := st.Waiting()
-	lines := slices.Concat(w.Troubles()...)
+	lines := planline.Strings(slices.Concat(present.Troubles(w)...))
 	if line := CostsLine(w, of); line != "" && (costs || len(lines) > 0) {
 		lines = append(lines, line)
 	}

@@ -123,7 +123,7 @@ func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 
 // remove removes the application, and says how that went.
 func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalRequest) error {
-	removal, err := d.Remove(ctx, q, s.Report)
+	removal, err := d.Remove(ctx, q, func(t i18n.Text) { s.Report(t.String()) })
 	switch {
 	case errors.Is(err, api.ErrMistaken):
 		s.Say("%v", err)

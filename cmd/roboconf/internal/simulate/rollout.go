@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -115,7 +116,7 @@ func simulateRollout(scene rehearsal.Scene) up.SimulatedRollout {
 		return up.SimulatedRollout{Lines: []string{}, Rehearsal: &api.Rehearsal{Abandoned: true}}
 	}
 	p := scene.Plan
-	result := up.SimulatedRollout{OK: p.Empty(), Lines: append([]string{}, append(p.Notes(), p.Lines()...)...)}
+	result := up.SimulatedRollout{OK: p.Empty(), Lines: append([]string{}, planline.Strings(append(p.Notes(), p.Lines()...))...)}
 	if p.Conflict != nil {
 		result.Conflict = rehearsal.Refusal(scene)
 	} else if len(p.Steps) > 0 {

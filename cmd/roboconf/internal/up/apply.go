@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
@@ -55,13 +56,13 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	if err != nil {
 		return p, err
 	}
-	u.existed, u.unapplied, u.confirmed = !p.New, p.Refused, ""
+	u.existed, u.unapplied, u.confirmed = !p.New, i18n.Strings(p.Refused), ""
 	err = cmp.Or(p.Is(u.apply), p.Blocked())
 	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
 	if err != nil || (p.Doable == 0 || follows) && !p.Retargeted {
 		shown := p
 		if errors.Is(err, api.ErrBlocked) { // the error has the reasons
-			refusal := func(line string) bool { return strings.HasPrefix(line, api.Refusal) }
+			refusal := func(l planline.Line) bool { return l.Kind == planline.Refusal }
 			shown.Lines = slices.DeleteFunc(slices.Clone(p.Lines), refusal)
 		}
 		u.out.plan(shown, nil)

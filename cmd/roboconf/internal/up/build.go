@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -51,7 +52,7 @@ func (u *runner) awaitBuild(ctx context.Context, started error) error {
 	}
 	ctx = context.WithoutCancel(ctx)
 	if st, err := u.c.Status(ctx); err == nil && len(st.Instances) == 0 && u.fresh {
-		_, err = u.c.Remove(ctx, api.RemovalRequest{}, func(string) {})
+		_, err = u.c.Remove(ctx, api.RemovalRequest{}, func(i18n.Text) {})
 		return errors.Join(failure, err)
 	}
 	return failure

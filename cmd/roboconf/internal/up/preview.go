@@ -14,9 +14,11 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
 	"github.com/roboconf/workbench/server"
@@ -113,7 +115,7 @@ const timelineWidth = 78
 
 // conflict prints why there is no plan, and what gives one.
 func (w *writer) conflict(c api.Conflict) {
-	for _, line := range c.Lines() {
+	for _, line := range planline.Strings(present.Conflict(c)) {
 		text := strings.TrimLeft(line, " ")
 		w.print("%s%s", line[:len(line)-len(text)], locale.Say(w.s.Language(), text))
 	}
@@ -125,12 +127,12 @@ func (w *writer) rehearsal(r api.Rehearsal) {
 		w.line(jsonLine{Rehearsal: &r})
 		return
 	}
-	for _, line := range r.Timeline(timelineWidth) { // a translation would shift its columns
+	for _, line := range present.Timeline(r, timelineWidth, i18n.Text.String) { // a translation would shift its columns
 		w.print("  %s", line)
 	}
-	w.planLines(r.Lines())
+	w.planLines(planline.Strings(present.Rehearsal(r)))
 	if w.faults {
-		w.planLines(r.FaultLines())
+		w.planLines(planline.Strings(present.Faults(r)))
 	}
 }
 

@@ -12,8 +12,10 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -38,11 +40,11 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 	var stuck *api.ApplyPart
 	err = client.Stream(ctx, u.c, api.GetRollout, q, func(part api.ApplyPart) error {
 		switch {
-		case strings.Contains(part.Text, api.AtGate):
-			u.out.say(part.Text)
+		case part.Kind == api.PartGate:
+			u.out.say(part.Text.String())
 			u.out.say(display.AdvisePromotion(u.out.of))
 		case part.Text != "":
-			u.out.say(u.out.of.Complete(part.Text))
+			u.out.say(u.out.of.Complete(part.Text.String()))
 		case part.Waiting != nil:
 			u.out.waiting(*part.Waiting, time.Now())
 		case part.Stuck:
@@ -56,7 +58,7 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 			u.out.plan(*part.Back, nil)
 		case part.Rehearsal != nil:
 			if !u.out.json {
-				u.out.planLines(part.Rehearsal.Visitor.Lines())
+				u.out.planLines(planline.Strings(present.Visitor(part.Rehearsal.Visitor)))
 			}
 			u.out.rehearsal(*part.Rehearsal)
 		}

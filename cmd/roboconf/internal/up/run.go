@@ -90,7 +90,7 @@ func (u *runner) run(ctx context.Context) (err error) {
 
 // start makes sure that a manager runs. One that must be replaced for a plan stays until the user has agreed to that.
 func (u *runner) start(ctx context.Context) (err error) {
-	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.say)
+	u.fresh, err = u.c.Manage(ctx, u.manager, func(t i18n.Text) { u.out.say(t.String()) })
 	for errors.Is(err, api.ErrRestart) || errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "" {
 		if u.agreed != nil {
 			u.out.say(newPlan)
@@ -109,7 +109,7 @@ func (u *runner) start(ctx context.Context) (err error) {
 		p.Missing = nil
 		q := u.manager
 		u.agreed, q.Approval = &p, u.approval(p)
-		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.say)
+		u.fresh, err = u.c.Manage(u.answered(ctx), q, func(t i18n.Text) { u.out.say(t.String()) })
 	}
 	return u.adviseConsent(ctx, err)
 }
@@ -118,7 +118,7 @@ func (u *runner) start(ctx context.Context) (err error) {
 func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	q := u.manager
 	q.Shown = shown.Digest
-	if u.fresh, err = u.c.Manage(ctx, q, u.out.say); err != nil {
+	if u.fresh, err = u.c.Manage(ctx, q, func(t i18n.Text) { u.out.say(t.String()) }); err != nil {
 		return err
 	}
 	// Otherwise the plan is proposed again, with its error.
@@ -233,7 +233,7 @@ func (u *runner) work(ctx context.Context) error {
 		<-looks // the watch is active
 	}
 	if !u.done {
-		if err := u.c.AwaitAgents(ctx, u.out.say); err != nil {
+		if err := u.c.AwaitAgents(ctx, func(t i18n.Text) { u.out.say(t.String()) }); err != nil {
 			return err
 		}
 		if err := u.bring(ctx); err != nil {
@@ -380,7 +380,7 @@ func (u *runner) end(ctx context.Context, why error) error {
 	down := func() (err error) {
 		// An environment is only removed while it is empty.
 		confirmed := api.WithConfirmation(last, u.environment)
-		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(string) {}) // its progress comes as events
+		removal, err = u.c.Remove(confirmed, api.RemovalRequest{}, func(i18n.Text) {}) // its progress comes as events
 		return err
 	}
 	if why != nil && (ctx.Err() == nil || u.until != "" && !u.applying) { // a failure, or Ctrl-C at a question

@@ -3,7 +3,9 @@ package up
 import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
 // SimulatedRollout is the result of sim --from.
@@ -18,7 +20,7 @@ type SimulatedRollout struct {
 func (r SimulatedRollout) Print(s cli.Streams) {
 	w := newWriter(s, appdir.Selector{}, "text")
 	if r.Rehearsal != nil {
-		w.planLines(r.Rehearsal.Visitor.Lines())
+		w.planLines(planline.Strings(present.Visitor(r.Rehearsal.Visitor)))
 	}
 	w.planLines(r.Lines)
 	switch w.faults = true; {

@@ -10,8 +10,11 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
 // How often a log repeats what machines wait for.
@@ -34,7 +37,7 @@ type waitingLog struct {
 
 // due reports whether the activities are worth a line now.
 func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
-	activities := strings.Join(w.Activities(time.Time{}), "; ")
+	activities := strings.Join(i18n.Strings(present.Activities(w, time.Time{})), "; ")
 	lasting := func(m api.WaitingMachine) bool { return now.Sub(m.Since) >= firstWaitingLine }
 	since := now.Sub(l.last)
 	if !slices.ContainsFunc(w.Machines, lasting) || since < changedWaiting ||
@@ -49,9 +52,9 @@ func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
 func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []string) {
 	said := l.troubles
 	l.troubles = nil
-	for _, trouble := range w.Troubles() {
-		if l.troubles = append(l.troubles, trouble[0]); !slices.Contains(said, trouble[0]) {
-			lines = append(lines, trouble...)
+	for _, trouble := range present.Troubles(w) {
+		if l.troubles = append(l.troubles, trouble[0].String()); !slices.Contains(said, trouble[0].String()) {
+			lines = append(lines, planline.Strings(trouble)...)
 		}
 	}
 	if costs := display.CostsLine(w, of); lines != nil && costs != "" && !l.costs {
@@ -72,7 +75,7 @@ func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 	for _, line := range news {
 		w.say(line)
 	}
-	lines := waiting.Activities(now)
+	lines := i18n.Strings(present.Activities(waiting, now))
 	if width := cli.TerminalWidth(w.s.Err); width > 1 && w.s.ColorErr {
 		lines = lines[:min(len(lines), mostWaitingLines)]
 		for i, line := range lines {

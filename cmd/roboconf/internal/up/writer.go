@@ -15,9 +15,11 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/theme"
@@ -95,7 +97,7 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 	}
 	if p.Conflict != nil && p.Phases == 0 {
 		for k, cure := range p.Conflict.Cures {
-			if cure.Text == "push --at-once" && w.of.Environment == "" {
+			if cure.Kind == api.CurePushAtOnce && w.of.Environment == "" {
 				p.Conflict.Cures[k].Text = "up --at-once"
 			}
 		}
@@ -125,7 +127,7 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 		w.print("%s: %s; this is left to do:", p.App, display.RolloutLine(*p.Rollout))
 	case p.Empty && len(p.Behind) > 0:
 		w.print("%s: nothing to do, but instances run older files:", p.App)
-	case p.Empty && strings.Contains(strings.Join(p.Lines, "\n"), api.KeepsDescription):
+	case p.Empty && planline.HasTopic(p.Lines, planline.MachineDiffers):
 		w.print("%s: nothing to do, but machines differ from the files:", p.App)
 	case p.Empty && len(p.ChangedSettings) > 0:
 		w.print("%s: no instance changes, but settings do:", p.App)
@@ -142,7 +144,7 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 }
 
 func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
-	p.Lines, p.Destroys = nil, 0 // the steps contain it
+	p.Lines, p.English, p.Destroys = nil, nil, 0 // the steps contain it
 	p.HostUses, p.Untrusted = nil, nil
 	if r != nil && r.Quick && p.Phases == 0 { // scripts read such a plan as one line
 		w.line(jsonLine{Plan: &p, Rehearsal: r})
@@ -157,14 +159,14 @@ func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
 // steps prints the lines of a plan, with its rehearsal unless that is nil.
 func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
 	if r != nil {
-		if w.planLines(r.Visitor.Lines()); r.Quick {
+		if w.planLines(planline.Strings(present.Visitor(r.Visitor))); r.Quick {
 			r = nil
 		}
 	}
 	if r != nil && p.Phases == 0 {
 		w.rehearsal(*r)
 	}
-	w.planLines(p.Lines)
+	w.planLines(planline.Strings(p.Lines))
 	switch {
 	case p.Conflict != nil:
 		w.conflict(*p.Conflict)

@@ -1,0 +1,88 @@
+// Package present words plans, rehearsals, rollouts, releases and waiting machines for the commands, the terminal and
+// the console. It has no state and no language: package locale finishes its texts.
+package present
+
+import (
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
+)
+
+// PlanHeading returns the sentences above the lines of a plan, and whether those lines should follow.
+func PlanHeading(p api.Plan) (heading []i18n.Text, stepsFollow bool) {
+	add := func(text i18n.Text) { heading = append(heading, i18n.Textf("%s: %s", p.App, text)) }
+	if p.Retargeted && p.Blocked() != nil {
+		add("the targets of the environment changed")
+	} else if p.Retargeted {
+		add("the targets of the environment changed; machines that exist stay, new ones use them; " +
+			"expires and allow apply to all")
+	}
+	if len(p.Unknown) > 0 {
+		add(i18n.Textf("the present state of %s is not known; the files are compared with the last known one",
+			strings.Join(p.Unknown, ", ")))
+	}
+	if p.Empty && p.Retargeted { // only its notes follow
+		return heading, true
+	}
+	summary, stepsFollow := planSummary(p)
+	add(summary)
+	return heading, stepsFollow
+}
+
+func planSummary(p api.Plan) (summary i18n.Text, stepsFollow bool) {
+	switch {
+	case p.Empty && len(p.Unknown) > 0 && len(p.ChangedSettings) == 0:
+		return "the files do not differ from it; roboconf status says why it is not known", false
+	case p.Blocked() != nil:
+		return "these steps cannot be done:", true
+	case p.Rollout != nil && len(p.Steps) == 0:
+		return Rollout(*p.Rollout), true
+	case p.Rollout != nil:
+		return i18n.Textf("%s; this is left to do:", Rollout(*p.Rollout)), true
+	case p.Empty && len(p.Behind) > 0:
+		return "nothing to do, but instances run older files:", true
+	case p.Empty && planline.HasTopic(p.Lines, planline.MachineDiffers):
+		return "nothing to do, but machines differ from the files:", true
+	case p.Empty && len(p.ChangedSettings) > 0:
+		return "no instance changes, but settings do:", true
+	case p.Empty:
+		return "nothing to do, the deployment is up to date", false
+	case p.New:
+		return "not deployed yet, these steps will be done:", true
+	}
+	kept := i18n.Plural(p.Kept, "%d instance does not change", "%d instances do not change")
+	return i18n.Textf("the deployment differs from the files; %s, these steps will be done:", kept), true
+}
+
+// ManagerStep returns the step that prepares the manager for a plan; false if the other steps say enough.
+func ManagerStep(p api.Plan) (planline.Line, bool) {
+	switch {
+	case p.Retargeted:
+		return planline.Preparationf("restart the manager").With("the targets changed"), true
+	case p.RestartsManager():
+		return planline.Preparationf("restart the manager").With("it is an older version"), true
+	case p.Settings && p.Empty:
+		return planline.Preparationf("copy the settings to the manager").With("the settings changed"), true
+	}
+	return planline.Line{}, false
+}
+
+// Conflict says why a change has no rollout, and how to get one.
+func Conflict(c api.Conflict) []planline.Line {
+	lines := []i18n.Text{c.Headline}
+	if len(c.Reasons) > 0 {
+		lines[0] = i18n.Textf("%s:", c.Headline)
+	}
+	for _, reason := range c.Reasons {
+		lines = append(lines, i18n.Textf("  %s", reason))
+	}
+	for _, cure := range c.Cures {
+		lines = append(lines, i18n.Textf("This gives a plan: %s", cure.Text))
+		for _, g := range cure.Gaps {
+			lines = append(lines, i18n.Textf("  %s", gap(g)))
+		}
+	}
+	return planline.Notes(lines)
+}

@@ -1,0 +1,186 @@
+package present
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/runtime/plan/visit"
+)
+
+// Rehearsal returns what users will notice: what does not start, what stops, what is lost, how long it takes.
+func Rehearsal(r api.Rehearsal) (lines []planline.Line) {
+	if r.Abandoned {
+		return []planline.Line{planline.Warningf("not simulated, because that takes too long")}
+	}
+	if r.Started < r.Of {
+		lines = append(lines, planline.Warningf("at the end only %d of %d instances are started", r.Started, r.Of))
+	}
+	if r.Phases == nil { // otherwise instances take turns, and the gaps say more
+		lines = append(lines, outageLines(r)...)
+	}
+	for _, l := range r.Losses {
+		lines = append(lines, planline.Warningf("step %d may lose the data of %s for good", l.Number, l.Path))
+	}
+	if r.Losses == nil && r.Lost > 0 { // an earlier manager knows only the first one
+		lines = append(lines, planline.Warningf("from step %d on, data may be lost for good", r.Lost))
+	}
+	if r.Phases != nil {
+		return append(lines, phaseLines(r)...)
+	}
+	if lines == nil && !r.New && (r.Visitor == nil || !r.Visitor.Interrupted) {
+		lines = []planline.Line{planline.Notef("nothing that runs is stopped")}
+	}
+	takes := i18n.Textf("takes about %s", span(r.Lasts))
+	if r.Back > 0 {
+		takes = i18n.Textf("takes about %s, the way back %s", span(r.Lasts), span(r.Back))
+	}
+	switch {
+	case r.Lasts == 0:
+		return lines
+	case r.Profiled:
+		return append(lines, planline.Notef("%s; times are those of the profile", takes))
+	case r.New: // machines and packages take minutes, where a guess has seconds
+		return lines
+	}
+	return append(lines, planline.Notef("%s; times are guesses, see roboconf calibrate", takes))
+}
+
+// outageLines returns a line for each length of an outage. The shortest ones share a line.
+func outageLines(r api.Rehearsal) (lines []planline.Line) {
+	const most = 4
+	for rest := r.Outages; len(rest) > 0; {
+		lasts, format := span(rest[0].Lasts), i18n.Text("stops for about %s: %s")
+		n := slices.IndexFunc(rest, func(o api.Outage) bool { return span(o.Lasts) != lasts })
+		if n > 0 && len(lines) == most-1 {
+			n, format = -1, "stops for up to %s: %s"
+		}
+		if n < 0 {
+			n = len(rest)
+		}
+		var paths []string
+		for _, o := range rest[:n] {
+			paths = append(paths, o.Path)
+		}
+		lines, rest = append(lines, planline.Notef(format, lasts, api.Few(paths))), rest[n:]
+	}
+	for _, s := range r.Steps {
+		if r.Outages == nil && s.Lasts > 0 && s.Healthy < s.Kept { // an earlier manager only counts them
+			const format = "step %d stops %d of %d instances for about %s"
+			lines = append(lines, planline.Notef(format, s.Number, s.Kept-s.Healthy, s.Kept, span(s.Lasts)))
+		}
+	}
+	return lines
+}
+
+// phaseLines returns the result of the simulation of a plan with phases.
+func phaseLines(r api.Rehearsal) (lines []planline.Line) {
+	if r.Unfinished != "" {
+		lines = append(lines, planline.Warningf("the simulated rollout does not end: %s", r.Unfinished))
+	}
+	for _, v := range r.Violations {
+		lines = append(lines, planline.Warningf(Violation(v)))
+	}
+	for _, invariant := range r.BrokenBefore {
+		lines = append(lines, planline.Warningf("%s is broken before the rollout begins", invariant))
+	}
+	for _, g := range r.Gaps() {
+		lines = append(lines, planline.Notef(gap(g)))
+	}
+	lines = append(lines, planline.Notef(verdict(r)))
+	if n := len(r.Skipped); n > 0 {
+		lines = append(lines, planline.Notef("faults that were not tried, to save time: %d of %d", n, n+r.Faults))
+	}
+	if r.Promotions > 0 {
+		lines = append(lines, planline.Notef("gates that wait for promote rollout, which adds to that time: %d", r.Promotions))
+	}
+	if r.Back > 0 {
+		lines = append(lines, planline.Notef("the way back takes about %s", about(r.Back)))
+	}
+	if !r.Profiled {
+		lines = append(lines, planline.Notef("times are guesses, see roboconf calibrate"))
+	}
+	return lines
+}
+
+// Faults says what to check if the network, an agent or the manager fails during the plan.
+func Faults(r api.Rehearsal) (lines []planline.Line) {
+	for _, u := range r.Unsafe {
+		line := planline.Notef("if %s at step %d, check %s", fault(u.Fault), u.Number, api.Few(u.Other))
+		if r.New {
+			line = planline.Notef("if %s, check %s", fault(u.Fault), api.Few(u.Other))
+		}
+		lines = append(lines, line)
+	}
+	for _, t := range r.Skipped {
+		lines = append(lines, planline.Notef("not tried: %s at step %d (%s)", fault(t.Fault), t.Number, t.Kind))
+	}
+	switch {
+	case r.Untried > 0:
+		return append(lines, planline.Notef("steps that were not tried, to save time: %d", r.Untried))
+	case lines == nil && !r.Abandoned:
+		return []planline.Line{planline.Notef("if network, agents or manager fail for a minute, the result is the same")}
+	}
+	return lines
+}
+
+func fault(f api.TrialFault) i18n.Text {
+	return map[api.TrialFault]i18n.Text{
+		api.NetworkFault: "the network is cut", api.AgentFault: "an agent is killed", api.ManagerFault: "the manager is killed",
+		api.MachineFault: "a machine dies", api.StartFault: "a start fails", api.LinkFault: "a link is slow",
+	}[f]
+}
+
+// span formats a simulated duration no more exactly than it is known.
+func span(s api.Span) string {
+	d := max(time.Duration(s), time.Second)
+	if d < 2*time.Minute {
+		return fmt.Sprintf("%.0fs", d.Seconds())
+	}
+	return fmt.Sprintf("%.0f min", d.Minutes())
+}
+
+// about formats a simulated duration as rollout files do, and no more exactly than it is known.
+func about(s api.Span) string {
+	d := max(time.Duration(s), time.Second).Round(time.Second)
+	if d >= 2*time.Minute {
+		d = d.Round(time.Minute)
+	}
+	return rollout.Duration(d)
+}
+
+// verdict returns the duration and the invariants that hold.
+func verdict(r api.Rehearsal) i18n.Text {
+	const most = 3
+	held := i18n.Join("; ", r.Held...)
+	if len(r.Held) > most {
+		held = i18n.Textf("%d invariants hold", len(r.Held))
+	}
+	if held != "" && r.Faults > 0 {
+		held = i18n.Join(", ", held, i18n.Plural(r.Faults, "also with %d fault", "also with %d faults"))
+	}
+	return i18n.Join("; ", i18n.Textf("simulated: about %s", about(r.Lasts)), held)
+}
+
+func gap(g api.Gap) i18n.Text { return i18n.Textf("no %s serves for about %s", g.Type, about(g.Lasts)) }
+
+// Violation says which step breaks an invariant.
+func Violation(v api.Violation) i18n.Text {
+	text := i18n.Textf("step %d breaks %s at %s", v.Number, v.Invariant, v.Path)
+	if v.Trial.Fault == "" {
+		return text
+	}
+	return i18n.Textf("if %s at step %d, %s", fault(v.Trial.Fault), v.Trial.Number, text)
+}
+
+// Visitor returns the line that says what a visitor notices; none for nil, which means that no visitor was simulated.
+func Visitor(r *visit.Result) []planline.Line {
+	if r == nil {
+		return nil
+	}
+	return []planline.Line{planline.Notef(r.Words())}
+}

@@ -1,0 +1,82 @@
+package present
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// results words each result for a column of a table, after the number of the release, and for a badge.
+var results = map[api.Result]struct{ word, outcome, label i18n.Text }{
+	api.ReleasePending:  {"[[release]]starting", "not complete", "no result yet"},
+	api.ReleaseGood:     {"[[release]]good", "ran everywhere", "good release"},
+	api.ReleaseApplied:  {"[[release]]applied", "ran in part", "some instances kept older files"},
+	api.ReleaseFailed:   {"[[release]]failed", "has failed", "failed release"},
+	api.ReleaseAborted:  {"[[release]]aborted", "was aborted", "aborted release"},
+	api.ReleaseReplaced: {"[[release]]replaced", "was replaced", "replaced by the next one"},
+}
+
+// ReleaseOutcome says what became of a release. It follows the number of the release.
+func ReleaseOutcome(r api.Result) i18n.Text { return cmp.Or(results[r].outcome, i18n.Raw(string(r))) }
+
+// ReleaseLabel says what became of a release, for a badge.
+func ReleaseLabel(r api.Result) i18n.Text { return cmp.Or(results[r].label, i18n.Raw(string(r))) }
+
+// ReleaseState says in a word what became of a release, or how far its rollout is.
+func ReleaseState(r api.Release) i18n.Text {
+	text := cmp.Or(results[r.Result].word, i18n.Raw(string(r.Result)))
+	if open := r.Rollout; open != nil {
+		text = rolloutState(open.State)
+		if open.Failed {
+			text = results[api.ReleaseFailed].word
+		} else if open.State == status.RolloutRunning {
+			text = "rolling out"
+		}
+		done, all := open.Progress()
+		text = i18n.Textf("%s %d/%d", text, done, all)
+	}
+	if r.Current {
+		return i18n.Textf("%s, current", text)
+	}
+	return text
+}
+
+// ReleaseTitle returns a text such as "Release 3 (1.2)"; "" for no release.
+func ReleaseTitle(n api.ReleaseName) i18n.Text {
+	if n.Number == 0 {
+		return ""
+	}
+	title := i18n.Textf("Release %d", n.Number)
+	if n.Version == "" {
+		return title
+	}
+	return i18n.Textf("%s (%s)", title, n.Version)
+}
+
+// ReleaseChanges says how a release differs from the one before it. lockFile is the generated file that lists its images.
+func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
+	const most = 2
+	changes := i18n.RawAll(r.Changes)
+	if at := slices.Index(r.Changes, lockFile); at >= 0 { // users have no such file
+		changes[at] = "images or their settings"
+	}
+	switch {
+	case r.Returns != 0:
+		return i18n.Textf("back to release %d", r.Returns)
+	case r.Changed > most:
+		return i18n.Textf("%s (+%d)", i18n.Join(", ", changes[:min(most, len(changes))]...), r.Changed-most)
+	}
+	return cmp.Or(i18n.Join(", ", changes...), "-")
+}
+
+// Return says which release a plan returns to.
+func Return(v api.AppVersion) i18n.Text {
+	if v.Plan == "" {
+		return i18n.Textf("this returns to release %d, the version of %s", v.Release, v.Time())
+	}
+	return i18n.Textf("this returns to release %d, the version of %s, applied by %s with the plan %s",
+		v.Release, v.Time(), v.By, v.Plan)
+}

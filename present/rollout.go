@@ -1,0 +1,157 @@
+package present
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// Rollout describes a rollout in a sentence, such as "rollout 2 is paused, upgraded 1 of 3 (on request)".
+func Rollout(r status.RolloutStatus) i18n.Text {
+	name := i18n.Textf("rollout %d", r.ID)
+	if r.Returning {
+		name = i18n.Textf("rollout %d (the way back)", r.ID)
+	}
+	progress := i18n.Textf("upgraded %d of %d", r.Upgraded, r.Upgrades)
+	if r.Upgrades == 0 {
+		progress = i18n.Textf("%d of %d steps done", r.Done, r.Steps)
+	}
+	if r.Reason != "" {
+		progress = i18n.Textf("%s (%s)", progress, r.Reason)
+	}
+	if r.Failed {
+		return i18n.Textf("[[rollout]]%s failed, %s", name, progress)
+	}
+	return i18n.Textf("[[rollout]]%s is %s, %s", name, rolloutState(r.State), progress)
+}
+
+func rolloutState(s status.RolloutState) i18n.Text {
+	return cmp.Or(map[status.RolloutState]i18n.Text{
+		status.RolloutRunning: "[[rollout]]running", status.RolloutPaused: "[[rollout]]paused",
+		status.RolloutStalled: "[[rollout]]stalled", status.RolloutAborted: "[[rollout]]aborted",
+		status.RolloutDone: "[[rollout]]done",
+	}[s], i18n.Raw(string(s)))
+}
+
+// RolloutTitle names a rollout and its release.
+func RolloutTitle(r status.RolloutStatus) i18n.Text {
+	if r.Release > 0 {
+		return i18n.Textf("Rollout %d, to release %d", r.ID, r.Release)
+	}
+	return i18n.Textf("Rollout %d", r.ID)
+}
+
+// haltedLabels has the states in which an open rollout does not go on.
+var haltedLabels = map[status.RolloutState]i18n.Text{
+	status.RolloutPaused: "rollout paused", status.RolloutStalled: "rollout stalled",
+}
+
+// RolloutLabel returns the state of an open rollout, for a badge.
+func RolloutLabel(r status.RolloutStatus) i18n.Text {
+	switch {
+	case r.Failed:
+		return "rollout failed"
+	case haltedLabels[r.State] != "":
+		return haltedLabels[r.State]
+	case r.Stage != "":
+		return "rollout at a gate"
+	}
+	return "rolling out"
+}
+
+// RolloutProgress returns the state and the progress of an open rollout, such as "rollout paused 1/3".
+func RolloutProgress(r status.RolloutStatus) i18n.Text {
+	done, all := r.Progress()
+	return i18n.Textf("%s %d/%d", cmp.Or(haltedLabels[r.State], "rollout"), done, all)
+}
+
+// RolloutStage returns the progress of an open rollout, and its stage if it is at a gate.
+func RolloutStage(r status.RolloutStatus) i18n.Text {
+	return i18n.Join(": ", RolloutProgress(r), i18n.Pending(r.Stage))
+}
+
+// StageLabel describes the stage with an index, and says whether the rollout has passed it.
+func StageLabel(r status.RolloutStatus, index int) i18n.Text {
+	switch {
+	case index < r.Passed:
+		return i18n.Textf("passed: %s", r.Stages[index])
+	case index == r.Passed && r.Stage != "":
+		return i18n.Textf("at this gate: %s", r.Stages[index])
+	}
+	return i18n.Textf("to come: %s", r.Stages[index])
+}
+
+// Gate describes the gate that a rollout is at. clock formats a time.
+func Gate(r status.RolloutStatus, clock func(time.Time) string) i18n.Text {
+	if r.Until.IsZero() || r.State != status.RolloutRunning {
+		return i18n.Textf("at a gate: %s", r.Stage)
+	}
+	return i18n.Textf("at a gate until %s: %s", clock(r.Until), r.Stage)
+}
+
+// RolloutReason returns the reason of a rollout without its stage.
+func RolloutReason(r status.RolloutStatus) i18n.Text {
+	return i18n.Raw(strings.TrimPrefix(fmt.Sprint(r.Reason), fmt.Sprint(r.Stage)+": "))
+}
+
+// RolloutWait returns what an open rollout waits for, and for how long unless now is zero.
+func RolloutWait(r status.RolloutStatus, now time.Time) i18n.Text {
+	switch {
+	case r.Failed, r.State != status.RolloutRunning:
+	case strings.HasSuffix(fmt.Sprint(r.Reason), "waits for promote"): // "promote" alone is the name of a lens
+		return "waits until you promote it to the next stage"
+	case r.Until.After(now) && !now.IsZero():
+		left := rollout.Duration(r.Until.Sub(now).Round(time.Second))
+		return i18n.Textf("%s (%s)", RolloutReason(r), i18n.Textf("%s to go", left))
+	}
+	return RolloutReason(r)
+}
+
+// RolloutTag returns the part of an instance in a rollout, such as "new w13" or "surge"; "" for none.
+func RolloutTag(s status.Status) i18n.Text {
+	var surge, weight i18n.Text
+	if s.Surge {
+		surge = "surge"
+	}
+	if s.Weight != nil {
+		weight = i18n.Textf("w%d", *s.Weight)
+	}
+	return i18n.Join(" ", surge, ages[s.Age], weight)
+}
+
+var ages = map[rollout.Age]i18n.Text{rollout.Old: "old", rollout.New: "new"}
+
+// Command returns the command line with a verb and arguments for the deployment in question.
+type Command func(verb, arguments string) string
+
+// RolloutAdvice names the commands for a rollout that is at a gate or does not go on by itself, and says if there is no
+// way back. Otherwise it returns "".
+func RolloutAdvice(r status.RolloutStatus, command Command) i18n.Text {
+	if !r.Open() || r.State == status.RolloutRunning && r.Stage == "" && r.NoReturn == "" && !r.Returning {
+		return ""
+	}
+	var resume, promote i18n.Text
+	if r.State == status.RolloutPaused {
+		resume = i18n.Textf("%s goes on", command("do", "continue rollout"))
+	}
+	if r.Stage != "" {
+		promote = PromotionAdvice(command)
+	}
+	abort := i18n.Textf("%s returns to the last good release", command("do", "abort rollout"))
+	if r.NoReturn != "" {
+		abort = i18n.Textf("it cannot be aborted any more: %s", r.NoReturn)
+	} else if r.Returning {
+		abort = i18n.Textf(`%s returns without waiting for "at least"`, command("back", "--at-once"))
+	}
+	return i18n.Join("; ", resume, promote, abort)
+}
+
+// PromotionAdvice names the command that passes a gate.
+func PromotionAdvice(command Command) i18n.Text {
+	return i18n.Textf("%s passes the gate", command("do", "promote rollout"))
+}

@@ -1,0 +1,80 @@
+package client
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
+)
+
+// Managers up to dc3502be send sentences without kinds. The literals of this file are their wording, and never change.
+
+// classify adds the kinds that the response of an older manager lacks.
+func classify(response any) {
+	switch v := response.(type) {
+	case *api.Plan:
+		classifyPlan(v)
+	case *api.ApplyPart:
+		classifyPlan(v.Plan)
+		classifyPlan(v.Back)
+		if v.Kind == "" && strings.Contains(v.Text.String(), " is at a gate: ") {
+			v.Kind = api.PartGate
+		}
+	}
+}
+
+func classifyPlan(p *api.Plan) {
+	if p == nil || p.Lines != nil {
+		return
+	}
+	for _, text := range p.English {
+		l := planline.Line{Kind: kindOf(text), Topic: topicOf(text), Text: i18n.Raw(text)}
+		if l.IsStep() {
+			l.Path = strings.TrimSpace(firstPath.FindString(text))
+		}
+		p.Lines = append(p.Lines, l)
+	}
+	if p.Conflict == nil {
+		return
+	}
+	for k, cure := range p.Conflict.Cures {
+		if cure.Kind == "" && cure.Text.String() == "push --at-once" {
+			p.Conflict.Cures[k].Kind = api.CurePushAtOnce
+		}
+	}
+}
+
+var (
+	stepNumber = regexp.MustCompile(`^(- |\d+ [ \[])`)
+	firstPath  = regexp.MustCompile(` /[^ ,:;]+`)
+)
+
+func kindOf(line string) planline.Kind {
+	switch {
+	case stepNumber.MatchString(line):
+		return planline.Step
+	case strings.HasPrefix(line, "+ "):
+		return planline.Addition
+	case strings.HasPrefix(line, "~ "):
+		return planline.Preparation
+	case strings.HasPrefix(line, "!"):
+		return planline.Warning
+	case strings.HasPrefix(line, "refused: "):
+		return planline.Refusal
+	}
+	return planline.Note
+}
+
+func topicOf(line string) planline.Topic {
+	switch {
+	case strings.HasPrefix(line, "refused: the files have no instance at all"):
+		return planline.NoInstances
+	case strings.Contains(line, " keeps the packages and volumes that it was created with"):
+		return planline.MachineDiffers
+	case strings.HasPrefix(line, "machines expire at "):
+		return planline.Expiry
+	}
+	return ""
+}
