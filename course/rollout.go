@@ -40,7 +40,7 @@ func promoted(n Now, _ []string) bool {
 		return false
 	}
 	begin, promote := scenario.Words(manager.Rollout{}), scenario.Words(manager.PromoteRollout{})
-	done, asked := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words(), false
+	done, asked := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words().String(), false
 	for e := range n.Run.entries {
 		switch {
 		case e.Kind != trace.Operation:

@@ -35,7 +35,7 @@ func (w *World) react(e fsm.Effect) {
 		w.record(e)
 		w.requested(e.Op)
 	case manager.RolloutChanged:
-		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words(), Problem: e.Rollout.Failed})
+		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words().String(), Problem: e.Rollout.Failed})
 	case manager.Outside:
 		w.errands = append(w.errands, e)
 		at := w.now + errandTime

@@ -194,3 +194,6 @@ func (b *Barrier) advanceOthers(list, other []message.ExportVersion) {
 		}
 	}
 }
+
+// Check is a message whose answer confirms something about an instance.
+type Check struct{ App, ID, Path string }

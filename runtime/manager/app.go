@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/rollout"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -32,7 +33,7 @@ type app struct {
 	parts      map[string]*model.Graph // the part of the graph that an agent needs, by component of its machine; replaced, never changed
 
 	auto     automation
-	rollout  execution
+	rollout  rollout.State
 	inPlace  bool // see Rollout
 	confirms bool // see Manager.confirms
 	turns    bool // an instance may have a turn
@@ -154,7 +155,7 @@ func (a *app) clone() *app {
 	c.paths, c.bindings = maps.Clone(a.paths), maps.Clone(a.bindings)
 	c.asked, c.descents = maps.Clone(a.asked), slices.Clone(a.descents)
 	c.successes = maps.Clone(a.successes)
-	c.auto, c.rollout, c.versions = a.auto.clone(), a.rollout.clone(), nil
+	c.auto, c.rollout, c.versions = a.auto.clone(), a.rollout.Clone(), nil
 	c.hosts, c.askedByHost = slices.Clone(a.hosts), nil
 	for i := range c.hosts {
 		c.hosts[i].waiting = slices.Clone(a.hosts[i].waiting)

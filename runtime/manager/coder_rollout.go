@@ -6,10 +6,11 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/model/rollout"
+	spec "github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/codec"
+	"github.com/roboconf/workbench/runtime/manager/rollout"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -71,65 +72,26 @@ func (c *coder) steps(l *[]RolloutStep) {
 	c.inSteps = false
 }
 
-func (c *coder) rollout(r *execution) {
-	s := &r.status
-	if codec.Number(c.Coder, &s.ID); s.ID == 0 {
-		return
-	}
-	for _, n := range []*int{&s.Release, &s.Begun, &s.Done, &s.Steps, &s.Upgraded, &s.Upgrades, &r.next, &r.accepted} {
-		codec.Number(c.Coder, n)
-	}
-	for _, text := range []*string{(*string)(&s.State), &s.Reason, &r.corr, &r.refusal} {
-		c.Text(text)
-	}
-	c.Time(&s.Began)
-	c.Time(&s.Ended)
-	c.Time(&r.until)
-	c.Flags(&s.Failed, &s.Refused, &s.Back, &r.orBack)
-	c.steps(&r.steps)
-	codec.Table(c.Coder, &r.targets, c.Text)
-	codec.List(c.Coder, &r.open, func(o *openStep) {
-		codec.Number(c.Coder, &o.number)
-		codec.Number(c.Coder, &o.tries)
-		c.Text(&o.path)
-		c.Text(&o.failure)
-		c.Texts(&o.serving)
-		c.Texts(&o.mended)
-		c.Texts(&o.importers)
-		c.checks(&o.checks)
-		c.Time(&o.earlier)
-		c.Flags(&o.confirming, &o.failed, &o.forced)
-		if c.Format >= 7 {
-			codec.Number(c.Coder, &o.passed)
+func (c *coder) rollout(s *rollout.State) {
+	s.Code(c.Coder, rollout.Coders{Steps: c.steps, Weigh: c.weigh, Order: c.rolloutOrder, Checks: c.checks, Former: c.former})
+}
+
+func (c *coder) former(f *rollout.Former) {
+	c.graph(&f.Graph)
+	codec.Table(c.Coder, &f.Recipes, c.files)
+	codec.Table(c.Coder, &f.Decls, func(p **model.Instance) {
+		if c.Reading {
+			*p = &model.Instance{}
 		}
+		c.declaration(*p)
 	})
-	if c.Format < 7 {
-		return
-	}
-	if c.Format >= 13 {
-		c.wait(&r.others)
-	}
-	c.Text(&s.Stage)
-	c.Text(&s.NoReturn)
-	c.Time(&s.Until)
-	codec.List(c.Coder, &r.weights, c.weigh)
-	if codec.Optional(c.Coder, &r.order, c.rolloutOrder); r.order != nil {
-		c.graph(&r.former.graph)
-		codec.Table(c.Coder, &r.former.recipes, c.files)
-		codec.Table(c.Coder, &r.former.decls, func(p **model.Instance) {
-			if c.Reading {
-				*p = &model.Instance{}
-			}
-			c.declaration(*p)
-		})
-	}
 }
 
 func (c *coder) rolloutOrder(o *Order) {
-	codec.List(c.Coder, &o.Invariants, func(l *rollout.Line) {
+	codec.List(c.Coder, &o.Invariants, func(l *spec.Line) {
 		c.Word(&l.File)
 		codec.Number(c.Coder, &l.Number)
-		codec.Small(c.Coder, &l.Kind, int(rollout.NeverWithout)+1)
+		codec.Small(c.Coder, &l.Kind, int(spec.NeverWithout)+1)
 		c.subject(&l.Subject)
 		c.subject(&l.Other)
 		codec.Number(c.Coder, &l.Amount.N)
@@ -139,7 +101,7 @@ func (c *coder) rolloutOrder(o *Order) {
 	c.Flags(&o.Back)
 }
 
-func (c *coder) subject(s *rollout.Subject) {
+func (c *coder) subject(s *spec.Subject) {
 	c.Word((*string)(&s.Age))
 	c.Word(&s.Type)
 }
@@ -152,9 +114,9 @@ func (c *coder) weigh(w *Weigh) {
 
 func (c *coder) checks(l *[]check) {
 	codec.List(c.Coder, l, func(k *check) {
-		c.Word(&k.app)
-		c.Text(&k.id)
-		c.Text(&k.path)
+		c.Word(&k.App)
+		c.Text(&k.ID)
+		c.Text(&k.Path)
 	})
 }
 
@@ -199,26 +161,12 @@ func (c *coder) version(v *message.InstanceVersion) {
 
 // soundRollout checks that the rollout and the drains of a decoded application refer to what exists.
 func (a *app) soundRollout() error {
-	r := &a.rollout
-	if r.accepted < 0 || r.accepted > r.next || r.next > len(r.steps) {
-		return errors.New("its rollout is beyond its steps")
-	}
-	if r.former.graph == nil && (r.order != nil || slices.ContainsFunc(a.nodes, func(n node) bool { return n.pinned }) ||
-		slices.ContainsFunc(a.hosts, func(h host) bool { return h.former })) {
-		return errors.New("its rollout lacks the former graph")
-	}
-	last := 0
-	for _, o := range r.open {
-		if o.number <= last || o.number > r.next {
-			return errors.New("its rollout waits for a step that has not begun")
-		}
-		last = o.number
-	}
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		if h.drain != nil && (h.node < 0 || len(h.waiting) == 0 && a.nodes[h.node].state != lifecycle.Undeploying) {
 			return fmt.Errorf("machine number %d is drained without a reason", k)
 		}
 	}
-	return checkSteps(r.steps)
+	return a.rollout.Validate(slices.ContainsFunc(a.nodes, func(n node) bool { return n.pinned }) ||
+		slices.ContainsFunc(a.hosts, func(h host) bool { return h.former }))
 }

@@ -2,11 +2,11 @@ package manager
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -39,9 +39,6 @@ const (
 	stopSilence = 5 * time.Second // until the target is asked whether the machine exists, if no recipe runs
 	longestStop = 5 * time.Minute
 )
-
-// check is a message whose answer is awaited. It concerns the instance at path.
-type check struct{ app, id, path string }
 
 // waiter identifies the machine whose drain waits for an answer. The zero value is none.
 type waiter struct {
@@ -117,7 +114,7 @@ func (m *Manager) appendImporters(
 ) []appNode {
 	var components []string
 	graphs := []*model.Graph{a.graph}
-	if former := a.rollout.former.graph; former != nil && former != a.graph { // old instances keep their imports
+	if former := a.rollout.Former().Graph; former != nil && former != a.graph { // old instances keep their imports
 		graphs = append(graphs, former)
 	}
 	for _, g := range graphs {
@@ -155,32 +152,32 @@ func (m *Manager) askAhead(a *app, k int32, body message.Body, corr string, by w
 	id := m.asking.next()
 	a.setAsked(id, asked{order: w.order, host: k, corr: corr, body: body, own: true, waiter: by})
 	m.publishAs(id, a.agent(k), body, corr)
-	return check{a.name, id, w.about()}
+	return check{App: a.name, ID: id, Path: w.about()}
 }
 
 // unansweredOf returns the paths of the checks that are open, or wait for a restart.
 func (m *Manager) unansweredOf(checks []check) (paths []string) {
 	for _, c := range checks {
 		if m.unanswered(c) || m.restarts([]check{c}) {
-			paths = append(paths, c.path)
+			paths = append(paths, c.Path)
 		}
 	}
 	return paths
 }
 
 // failedUpdate describes an importer that could not apply the last change of its imports; "" for none.
-func (m *Manager) failedUpdate(checks []check) string {
+func (m *Manager) failedUpdate(checks []check) i18n.Text {
 	for _, c := range checks {
-		a := m.apps[c.app]
+		a := m.apps[c.App]
 		if a == nil {
 			continue
 		}
-		switch i, ok := a.paths[c.path]; {
+		switch i, ok := a.paths[c.Path]; {
 		case !ok || a.nodes[i].state != lifecycle.DeployedStarted:
 		case failedAt(a.nodes[i].failure, lifecycle.Update):
-			return c.path + ": " + a.nodes[i].failure.String()
+			return i18n.Textf("%s: %s", c.Path, a.nodes[i].failure.Words())
 		case m.barrier.Lacks(a.member(a.nodes[i].host)):
-			return c.path + " does not get the exports that it imports"
+			return i18n.Textf("%s does not get the exports that it imports", c.Path)
 		}
 	}
 	return ""
@@ -317,7 +314,7 @@ func (m *Manager) continueDrain(a *app, k int32) {
 			return
 		}
 	}
-	problem := ""
+	var problem i18n.Text
 	if d.phase == updating {
 		problem = m.failedUpdate(d.checks)
 	}
@@ -325,7 +322,7 @@ func (m *Manager) continueDrain(a *app, k int32) {
 }
 
 // endDrain does what the drain of a machine held back. If there is a problem, a rollout pauses instead.
-func (m *Manager) endDrain(a *app, k int32, problem string) {
+func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
 	h := &a.hosts[k]
 	d, corr := h.drain, m.corr
 	defer func() { m.corr = corr }()
@@ -401,7 +398,7 @@ func (m *Manager) drainTimer() {
 			m.extendDrain(a, k)
 		default:
 			const text = "timeout while %s was drained: no answer for %s"
-			m.endDrain(a, k, fmt.Sprintf(text, d.path, strings.Join(m.unansweredOf(d.checks), ", ")))
+			m.endDrain(a, k, i18n.Textf(text, d.path, strings.Join(m.unansweredOf(d.checks), ", ")))
 		}
 	})
 }

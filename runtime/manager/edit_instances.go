@@ -176,7 +176,7 @@ func (m *Manager) add(a *app, op Add) []error {
 	if errs := a.misplaced(component, op.Parent, op.Instance); errs != nil {
 		return wrap(what, errs)
 	}
-	if parent >= 0 && (m.corr == a.rollout.corr || a.lastPinned()[op.Instance.Component] == "") {
+	if parent >= 0 && (m.corr == a.rollout.Correlation() || m.rolling(a).LastPinned()[op.Instance.Component] == "") {
 		m.endFormerModel(a, a.nodes[parent].host)
 	}
 	if err := m.insert(a, parent, op.Instance); err != nil {
@@ -187,8 +187,8 @@ func (m *Manager) add(a *app, op Add) []error {
 		a.nodes[top].surge = true
 		m.markCopy(a, top, op.SurgeOf)
 	}
-	if m.corr != a.rollout.corr {
-		m.joinRollout(a, top)
+	if m.corr != a.rollout.Correlation() {
+		m.rolling(a).Join(top)
 	}
 	m.announce(a, top)
 	return nil
@@ -380,8 +380,8 @@ func (m *Manager) markCopy(a *app, top int32, of string) {
 		m.associations[place{owner{app: a.name}, n.path}] = id
 	}
 	for _, i := range a.below(top) {
-		if d, was := &a.nodes[i], a.rollout.former.decls[of+a.nodes[i].path[len(n.path):]]; d.pinned && was != nil {
-			a.keepFormerValues(d.path, was)
+		if d, was := &a.nodes[i], a.rollout.Former().Decls[of+a.nodes[i].path[len(n.path):]]; d.pinned && was != nil {
+			a.rollout.KeepFormerValues(d.path, was)
 		}
 	}
 }

@@ -12,19 +12,6 @@ import (
 // filesFolder has the files of a recipe that may be large, such as the source of a program.
 const filesFolder = "files/"
 
-// changeRecipes executes the step of a rollout that changes the recipes. It stays open while their files travel.
-func (m *Manager) changeRecipes(a *app, o *openStep, op SetRecipes) []error {
-	former := a.recipes
-	if slices.ContainsFunc(a.rollout.open, func(other openStep) bool { return other.number == o.number }) {
-		former = nil // it is repeated, because a transfer has failed
-	}
-	errs := m.operate(Do{ID: a.rollout.corr, App: a.name, Op: op})
-	if len(errs) == 0 {
-		o.checks = m.fetchAhead(a, former)
-	}
-	return errs
-}
-
 // fetchAhead asks agents for the new contents that their instances get with an upgrade, so that no instance is stopped
 // while they travel. former are the recipes before the change. It returns a check for each request.
 func (m *Manager) fetchAhead(a *app, former map[string][]message.File) (checks []check) {
@@ -76,26 +63,4 @@ func worthFetching(now, before []message.File) bool {
 		}
 	}
 	return weight >= least
-}
-
-// fetchAnswered records a transfer that has failed in the step that waits for it.
-func (a *app) fetchAnswered(result *message.RequestResult, path string) {
-	if result.Outcome != message.Failed && result.Outcome != message.Rejected {
-		return
-	}
-	for k := range a.rollout.open {
-		if o := &a.rollout.open[k]; slices.ContainsFunc(o.checks, func(c check) bool { return c.id == result.Request }) {
-			o.failure = path + " did not get its new files: " + result.Reason
-		}
-	}
-}
-
-// progressOfFetch waits for the requests of fetchAhead. A silent machine gets its files with its upgrade.
-func (m *Manager) progressOfFetch(a *app, o *openStep) progress {
-	for _, path := range m.unansweredOf(o.checks) {
-		if i, ok := a.paths[path]; ok && a.reachable(a.nodes[i].host) {
-			return m.waitsFor(a, i, "gets its new files")
-		}
-	}
-	return progress{failure: o.failure}
 }

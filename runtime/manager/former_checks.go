@@ -1,8 +1,6 @@
 package manager
 
 import (
-	"cmp"
-
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -30,9 +28,9 @@ func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
 		n := &imp.app.nodes[imp.node]
 		agent := waiter{imp.app.name, n.host}
 		if sent[agent] == "" {
-			sent[agent] = m.askAhead(imp.app, n.host, dryRun(n.path), "", by).id
+			sent[agent] = m.askAhead(imp.app, n.host, dryRun(n.path), "", by).ID
 		}
-		checks = append(checks, check{imp.app.name, sent[agent], n.path})
+		checks = append(checks, check{App: imp.app.name, ID: sent[agent], Path: n.path})
 	}
 	return checks
 }
@@ -48,33 +46,21 @@ func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
 	return list
 }
 
-// askByDryRuns asks the exporters of a step, then their importers.
-func (m *Manager) askByDryRuns(a *app, o *openStep, top int32) progress {
-	var importers []appNode
-	if _, reloads := a.rollout.steps[o.number-1].Op.(Reload); !reloads {
-		importers = m.importers(a, top)
+// AskExporters leaves out the agent that has just answered, and asks none if there are no importers.
+func (w *rolloutWorld) AskExporters(top int32) []check {
+	m, a := w.m, w.a
+	if m.importers(a, top) == nil {
+		return nil
 	}
-	if importers != nil && o.checks == nil {
-		answered := ""
-		if m.cause != nil && m.cause.From.App == a.name {
-			if _, is := m.cause.Body.(*message.RequestResult); is {
-				answered = m.cause.From.Scope
-			}
+	answered := ""
+	if m.cause != nil && m.cause.From.App == a.name {
+		if _, is := m.cause.Body.(*message.RequestResult); is {
+			answered = m.cause.From.Scope
 		}
-		o.checks = m.askAgents(a.startedSoftware(a.below(top), answered), waiter{})
 	}
-	if open := m.unansweredOf(o.checks); open != nil {
-		return m.waitsFor(a, cmp.Or(a.paths[open[0]], top), "publishes its exports")
-	}
-	o.checks = m.askAgents(importers, waiter{})
-	return progress{}
+	return m.askAgents(a.startedSoftware(a.below(top), answered), waiter{})
 }
 
-// progressOfAll returns how far all instances of an application are started.
-func (m *Manager) progressOfAll(a *app) progress {
-	all := openStep{}
-	for _, i := range a.breadth(a.roots) {
-		all.serving = append(all.serving, a.nodes[i].path)
-	}
-	return m.progressOfStart(a, &all)
+func (w *rolloutWorld) AskImporters(tops []int32) []check {
+	return w.m.askAgents(w.importersOf(tops), waiter{})
 }

@@ -262,8 +262,8 @@ func (m *Manager) timerFired(timer string) {
 	case timerDrain:
 		m.drainTimer()
 	default:
-		if name, is := strings.CutPrefix(timer, timerStall); is {
-			m.stallTimer(name)
+		if name, is := strings.CutPrefix(timer, timerStall); is && m.apps[name] != nil {
+			m.rolling(m.apps[name]).Stall()
 		} else if strings.HasPrefix(timer, timerGate) {
 			m.dirty = true // Step then continues the rollouts
 		}
@@ -418,7 +418,7 @@ func (m *Manager) operate(d Do) []error {
 	case PauseRollout, ContinueRollout, AbortRollout:
 		return one(m.steerRollout(a, op))
 	case PromoteRollout:
-		return one(m.promote(a))
+		return one(m.rolling(a).Promote())
 	case StartAlone, Weigh, Watch:
 		return one(fmt.Errorf("%s: it can only be a step of a rollout", operation.Name(op)))
 	}

@@ -284,13 +284,13 @@ func (m *Manager) result(a *app, k int32, b *message.RequestResult) {
 		m.wakeWaiter(request.waiter)
 		switch asked := request.body.(type) {
 		case *message.ProbeQuery:
-			m.queryAnswered(a, asked, b)
+			m.rolling(a).QueryAnswered(asked, b)
 		case *message.FilesFetch:
-			a.fetchAnswered(b, asked.Path)
+			a.rollout.FetchAnswered(b, asked.Path)
 		}
 		return
 	}
-	a.noteResult(request.corr, b)
+	a.rollout.NoteResult(request.corr, b)
 	m.endRestart(a, b.Path)
 	if i, ok := a.paths[b.Path]; ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
 		a.nodes[i].removing = false // the removal may be requested again
@@ -364,7 +364,7 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 		Coordinated: h.protocol >= message.SyncProtocol,
 	}
 	if h.former {
-		set.Graph, set.Root = part(a.rollout.former.graph, n.decl.Component), a.formerTree(n.path, set.Root)
+		set.Graph, set.Root = part(a.rollout.Former().Graph, n.decl.Component), a.formerTree(n.path, set.Root)
 	}
 	for _, prefix := range sortedKeys(a.bindings) {
 		set.Bindings = append(set.Bindings, message.Binding{Prefix: prefix, Apps: a.bindings[prefix]})

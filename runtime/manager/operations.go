@@ -178,7 +178,7 @@ func (m *Manager) paceOf(a *app, path string) pace {
 	if path != "" {
 		return drained
 	}
-	m.dropRollout(a, "the application was stopped")
+	m.rolling(a).Override("the application was stopped")
 	if a.descriptor.ExportsPrefix != "" {
 		return drained
 	}

@@ -38,7 +38,7 @@ func (m *Manager) obey(a *app, r *run, o order) (done bool, err error) {
 				return true, err
 			}
 		}
-		if err := cmp.Or(a.withinLimits(r.key, op), m.keepsServing(a, r.key, op), a.keepsInvariants(r, op)); err != nil {
+		if err := cmp.Or(a.withinLimits(r.key, op), m.keepsServing(a, r.key, op), m.keepsInvariants(a, r, op)); err != nil {
 			return true, err
 		}
 		if errs := m.operateFor(a, r, op); len(errs) > 0 {
@@ -296,7 +296,7 @@ func (m *Manager) restoreCommands() {
 	m.woken, m.rewake, m.resuming = time.Time{}, true, true
 	for _, name := range m.names() {
 		a := m.apps[name]
-		if a.auto.rules.Push.Running && !a.rollout.active() { // nobody would release them
+		if a.auto.rules.Push.Running && !a.rollout.Active() { // nobody would release them
 			a.auto.rules.Push.End(m.now)
 			m.touch(a)
 		}

@@ -3,12 +3,15 @@ package manager
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/measure"
 )
 
-// valueWords returns the words between an event of a component and its value; "" if the value only says yes or no.
-func valueWords(scripts []model.Script, component, event string) string {
+const raisedWithValue i18n.Text = "%s raised %s with the value %s"
+
+// valueWords returns the format for an instance, its event and the value; "" if the value only says yes or no.
+func valueWords(scripts []model.Script, component, event string) i18n.Text {
 	var checks []measure.Check
 	if f := Probes(scripts, component); f != nil {
 		checks = slices.DeleteFunc(f.Checks(), func(c measure.Check) bool { return c.Gauge || c.Event != event })
@@ -16,10 +19,10 @@ func valueWords(scripts []model.Script, component, event string) string {
 	if len(checks) == 1 {
 		switch checks[0].Handler + " " + checks[0].Name {
 		case "exec exit":
-			return " with the exit code "
+			return "%s raised %s with the exit code %s"
 		case "file exists", "docker running", "tcp connects", "tcp refuses", "process alive", "process dead":
 			return ""
 		}
 	}
-	return " with the value "
+	return raisedWithValue
 }

@@ -97,7 +97,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 // leavingPaths returns the instances that the rollout is going to remove.
 func (a *app) leavingPaths() map[string]bool {
 	leaving := map[string]bool{}
-	for _, path := range a.rollout.leaving() {
+	for _, path := range a.rollout.Leaving() {
 		if top, ok := a.paths[path]; ok {
 			for _, i := range a.below(top) {
 				leaving[a.nodes[i].path] = true
@@ -199,17 +199,7 @@ func (m *Manager) Recipes(name string) []Recipe {
 func (m *Manager) Wanted() map[string]bool {
 	wanted := map[string]bool{}
 	for _, name := range m.names() {
-		recipes := m.Recipes(name)
-		for _, step := range m.apps[name].rollout.steps {
-			if op, is := step.Op.(SetRecipes); is {
-				recipes = append(recipes, op.Recipes...)
-			}
-		}
-		former := m.apps[name].rollout.former.recipes
-		for _, c := range sortedKeys(former) {
-			recipes = append(recipes, Recipe{c, former[c]})
-		}
-		for _, r := range recipes {
+		for _, r := range append(m.Recipes(name), m.apps[name].rollout.Recipes()...) {
 			for _, f := range r.Files {
 				wanted[f.SHA256] = true
 			}

@@ -14,7 +14,7 @@ func (m *Manager) Recovering(name string) bool {
 	if a == nil {
 		return false
 	}
-	if !a.rollout.status.Open() { // an exporter may have crashed
+	if !a.rollout.Open() { // an exporter may have crashed
 		return a.turns
 	}
 	if !m.judge(a).Progresses() {
@@ -51,7 +51,7 @@ func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int
 		return true
 	}
 	g := a.graph
-	if former := a.rollout.former.graph; former != nil && former.Component(n.decl.Component) != nil &&
+	if former := a.rollout.Former().Graph; former != nil && former.Component(n.decl.Component) != nil &&
 		n.version.Imports != a.wantedVersion(i).Imports {
 		g = former
 	}

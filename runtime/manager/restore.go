@@ -66,7 +66,7 @@ func (m *Manager) restored(ev Restored) {
 				m.restoreHost(a, int32(k))
 			}
 		}
-		m.restoreRollout(a)
+		m.rolling(a).Restore()
 	}
 	m.drainWake = time.Time{}
 	m.eachDrain(m.extendDrain)

@@ -183,9 +183,9 @@ func (w world) Room(original string, copies int) (room int, limit i18n.Text) {
 		copies = max(limits.Machines-w.m.machinesOfRules(), 0)
 		limit = i18n.Textf("the limit for machines of rules is %d", limits.Machines)
 	}
-	c := newCensus(w.a, w.a.ruleInvariants())
+	c := w.m.rolling(w.a).CensusForRule(w.a.auto.files().invariants, "")
 	for ; room < copies; room++ {
-		if err := c.tryForRule(Replicate{Path: original}); err != nil {
+		if err := c.Try(Replicate{Path: original}); err != nil {
 			return room, i18n.FromError(err)
 		}
 	}
@@ -193,7 +193,7 @@ func (w world) Room(original string, copies int) (room int, limit i18n.Text) {
 }
 
 func (w world) Keeps(path string) i18n.Text {
-	if err := newCensus(w.a, w.a.ruleInvariants()).tryForRule(Remove{Path: path}); err != nil {
+	if err := w.m.rolling(w.a).CensusForRule(w.a.auto.files().invariants, "").Try(Remove{Path: path}); err != nil {
 		return i18n.FromError(err)
 	}
 	return ""

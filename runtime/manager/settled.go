@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -18,7 +17,7 @@ func (m *Manager) Barrier(name string) barrier.Result {
 		return barrier.Result{}
 	}
 	result := m.judge(a)
-	if a.rollout.status.State == RolloutRunning && !result.Progresses() {
+	if a.rollout.Running() && !result.Progresses() {
 		return barrier.Because(barrier.Working, "")
 	}
 	return result
@@ -143,105 +142,6 @@ func (m *Manager) appsWith(has func(*app) bool) (apps []*app) {
 	return apps
 }
 
-// progressOfEnd returns what a rollout waits for after its last step. Unless it has to return after a failure, it also
-// ends when nothing more will happen. The result of the barrier then says what is wrong.
-func (m *Manager) progressOfEnd(a *app) progress {
-	r := &a.rollout
-	if !m.settings.since(formatBarriers) {
-		if r.orBack {
-			return m.progressOfAll(a)
-		}
-		return progress{}
-	}
-	if a.auto.rules.Push.Running { // a repair may be what it waits for
-		a.auto.rules.Push.End(m.now)
-		m.rewake = true
-	}
-	result := m.askAll(a)
-	i := a.paths[result.Path]
-	switch {
-	case result.Cause == barrier.Working:
-		return progress{waits: "the last instances start"}
-	case result.Cause == barrier.Updating:
-		return progress{waits: "the instances apply their imports"}
-	case result.Cause == barrier.Unheard, r.orBack && result.Cause == barrier.Unreachable:
-		return m.waitsFor(a, i, "starts")
-	case r.orBack && result.State != barrier.Settled && a.nodes[i].failure != nil:
-		return progress{failure: result.Path + ": " + a.nodes[i].failure.String()}
-	}
-	return progress{}
-}
-
-// awaitOthers holds the first step of a batch that takes instances out of service, until their importers have the other
-// instances of these components. A replaced rollout or a repair may have just started those.
-func (m *Manager) awaitOthers(a *app, op Op) progress {
-	r, path := &a.rollout, a.leavesService(op)
-	top, there := a.paths[path]
-	if !there || !m.settings.since(formatBarriers) || len(r.open) > 0 || a.nodes[top].state != lifecycle.DeployedStarted {
-		return progress{}
-	}
-	if a.weightsOnTheirWay() { // to a machine that has come back
-		return progress{waits: "the instances apply their imports"}
-	}
-	var others []int32
-	var waits string
-	below := a.subtree(path, true)
-	if exporter := m.restartingExporter(a, below); exporter != "" {
-		return progress{waits: exporter + " restarts with changed imports"}
-	}
-	for i := range a.nodes {
-		n := &a.nodes[i]
-		same := func(d int32) bool { return a.nodes[d].decl.Component == n.decl.Component }
-		if !n.used || n.state != lifecycle.DeployedStarted || !a.reachable(n.host) || !slices.ContainsFunc(below, same) {
-			continue
-		}
-		if n.turn != nil {
-			return progress{waits: n.path + " restarts with changed imports"}
-		}
-		if !model.Within(n.path, path) {
-			others = append(others, int32(i))
-		}
-	}
-	if others != nil {
-		r.others.checks, waits = m.awaitImporters(a, others, func() []appNode { return m.importers(a, top) }, r.others.checks)
-	}
-	if r.others.until.IsZero() {
-		r.others.until = m.now.Add(model.DefaultDrain)
-	}
-	if waits == "" || m.timedOut(r.others) { // the drain then names the importer
-		r.others = wait{}
-		return progress{}
-	}
-	return progress{waits: "the instances apply their imports"}
-}
-
-// restartingExporter returns an instance whose turn will change the imports of some others; "" for none.
-func (m *Manager) restartingExporter(a *app, list []int32) string {
-	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
-	for i := 0; m.settings.since(formatLookahead) && a.turns && i < len(a.nodes); i++ {
-		if n := &a.nodes[i]; n.turn != nil && a.reachable(n.host) && slices.ContainsFunc(m.importers(a, int32(i)), listed) {
-			return n.path
-		}
-	}
-	return ""
-}
-
-// leavesService returns an instance that a step takes out of service; "" for none.
-func (a *app) leavesService(op Op) string {
-	switch op := op.(type) {
-	case Restart:
-		return op.Path
-	case Request:
-		return op.Path
-	case Weigh:
-		list := a.selected(op.Subject)
-		if at := slices.IndexFunc(list, a.inService); at >= 0 && op.Weight == 0 && !op.Reset {
-			return a.nodes[list[at]].path
-		}
-	}
-	return ""
-}
-
 // wait is a limited wait for importers. The check of heartbeats notices its end.
 type wait struct {
 	checks []check // never changed
@@ -255,6 +155,6 @@ func (m *Manager) timedOut(w wait) bool {
 
 // waitsLimited reports whether an application has a wait.
 func (a *app) waitsLimited() bool {
-	return a.rollout.active() && !a.rollout.others.until.IsZero() ||
+	return a.rollout.WaitsLimited() ||
 		a.turns && slices.ContainsFunc(a.nodes, func(n node) bool { return n.turn != nil && n.turn.phase > queued })
 }

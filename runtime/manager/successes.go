@@ -218,7 +218,7 @@ func (m *Manager) noteOperation(a *app, d Do) {
 	}
 	s, known := a.successes[path]
 	switch {
-	case !known, starts && a.rollout.status.Open() && d.ID == a.rollout.corr:
+	case !known, starts && a.rollout.Open() && d.ID == a.rollout.Correlation():
 		return
 	case starts:
 		s.returning, s.returnedTo = false, ""
@@ -226,18 +226,6 @@ func (m *Manager) noteOperation(a *app, d Do) {
 		s.withheld = true
 	}
 	a.successes[path], m.dirty = s, true
-}
-
-// awaitJobs holds a step that would interrupt a job.
-func (m *Manager) awaitJobs(a *app, op Op) progress {
-	if top, there := a.paths[a.leavesService(op)]; there && m.settings.since(formatBarriers) {
-		for _, i := range a.below(top) {
-			if n := &a.nodes[i]; n.state == lifecycle.Starting && a.isJob(i) && a.reachable(n.host) {
-				return m.waitsFor(a, i, "starts")
-			}
-		}
-	}
-	return progress{}
 }
 
 // continueJobs checks the successes against their databases, and tells the agents those that hold.

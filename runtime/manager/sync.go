@@ -11,6 +11,8 @@ import (
 
 // This file asks the questions of the barrier, for the waits of drains, steps, restarts and applications.
 
+type check = barrier.Check
+
 // member identifies the agent of a machine in the barrier.
 func (a *app) member(k int32) barrier.Agent {
 	return barrier.Agent{App: a.name, Machine: a.nodes[a.hosts[k].node].path}
@@ -34,7 +36,7 @@ func (m *Manager) awaitImporters(a *app, exporters []int32, importers func() []a
 	list, checks, waits := importers(), []check(nil), ""
 	for _, i := range exporters {
 		if n := &a.nodes[i]; len(list) > 0 && a.reachable(n.host) && !m.barrier.Heard(a.member(n.host)) {
-			checks, waits = append(checks, check{a.name, m.question(a, n.host), n.path}), n.path
+			checks, waits = append(checks, check{App: a.name, ID: m.question(a, n.host), Path: n.path}), n.path
 		}
 	}
 	if waits != "" {
@@ -42,9 +44,9 @@ func (m *Manager) awaitImporters(a *app, exporters []int32, importers func() []a
 	}
 	for _, imp := range list {
 		n := &imp.app.nodes[imp.node]
-		c := check{app: imp.app.name, path: n.path}
+		c := check{App: imp.app.name, Path: n.path}
 		if !m.barrier.Current(imp.app.member(n.host)) {
-			c.id, waits = m.question(imp.app, n.host), n.path
+			c.ID, waits = m.question(imp.app, n.host), n.path
 		} else if n.turn != nil {
 			waits = n.path
 		}
@@ -62,7 +64,7 @@ func (m *Manager) awaitSubtree(a *app, top int32, open []check) ([]check, string
 func (m *Manager) lastUnanswered(checks []check) string {
 	for _, c := range slices.Backward(checks) {
 		if m.unanswered(c) {
-			return c.path
+			return c.Path
 		}
 	}
 	return ""
@@ -70,9 +72,9 @@ func (m *Manager) lastUnanswered(checks []check) string {
 
 // unanswered reports whether the message of a check is open.
 func (m *Manager) unanswered(c check) bool {
-	_, open := m.barrier.Open(c.id)
-	a := m.apps[c.app]
-	return open || a != nil && a.asked[c.id].own
+	_, open := m.barrier.Open(c.ID)
+	a := m.apps[c.App]
+	return open || a != nil && a.asked[c.ID].own
 }
 
 // question returns the id of the open question to an agent, which it asks if there is none. An agent of an earlier release
@@ -86,7 +88,7 @@ func (m *Manager) question(a *app, k int32) string {
 	topics := a.importedTopics(k)
 	if a.hosts[k].protocol < message.SyncProtocol {
 		scope := a.scope(k)
-		id = m.askAhead(a, k, dryRun(a.nodes[scope[len(scope)-1]].path), "", waiter{}).id
+		id = m.askAhead(a, k, dryRun(a.nodes[scope[len(scope)-1]].path), "", waiter{}).ID
 	} else {
 		id = m.asking.next()
 		m.publishAs(id, a.agent(k), &message.ImportsSync{Versions: m.barrier.Versions(topics, m.reachable)}, "")
@@ -103,7 +105,7 @@ func dryRun(path string) message.Body {
 // importedTopics returns what the instances of a machine import, also with the former graph of a rollout.
 func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 	for _, i := range a.scope(k) {
-		for _, g := range []*model.Graph{a.graph, a.rollout.former.graph} {
+		for _, g := range []*model.Graph{a.graph, a.rollout.Former().Graph} {
 			if g == nil || g.Component(a.nodes[i].decl.Component) == nil {
 				continue
 			}

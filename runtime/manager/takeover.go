@@ -116,9 +116,7 @@ func (m *Manager) dropWork(a *app) {
 			m.setDrain(a, int32(k), nil)
 		}
 	}
-	a.rollout.status.Back = false
-	if a.rollout.status.Open() {
-		m.setRollout(a, RolloutAborted, "the manager was restored from a backup")
+	if m.rolling(a).Discard() {
 		m.do(TakeoverNote{a.name, "a rollout was open at the time of the backup, and is not continued"})
 	}
 }

@@ -46,11 +46,11 @@ func (a *app) reportRestart(i int32, needed bool) {
 // restarts reports whether one of the instances of some checks has a turn.
 func (m *Manager) restarts(checks []check) bool {
 	return slices.ContainsFunc(checks, func(c check) bool {
-		a := m.apps[c.app]
+		a := m.apps[c.App]
 		if a == nil {
 			return false
 		}
-		i, ok := a.paths[c.path]
+		i, ok := a.paths[c.Path]
 		return ok && a.nodes[i].turn != nil && a.reachable(a.nodes[i].host)
 	})
 }

@@ -96,9 +96,9 @@ func (a *app) keepsAllLost(k int32) bool {
 // count it as dead, or continue an ordered stop, a drain, a replay, a rollout or a command.
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
-		if len(a.descents) > 0 || m.drains > 0 || m.online && a.waitsLimited() || !a.rollout.until.IsZero() ||
+		if len(a.descents) > 0 || m.drains > 0 || m.online && a.waitsLimited() || a.rollout.HasTimer(m.now) ||
 			slices.ContainsFunc(a.auto.runs, a.awaited) ||
-			!m.nextDeath(a).IsZero() || m.now.Before(a.rollout.status.Until) {
+			!m.nextDeath(a).IsZero() {
 			return true
 		}
 		for k := range a.hosts {

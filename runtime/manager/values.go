@@ -66,7 +66,7 @@ func (a *app) reportValues(i int32, b *message.InstanceChanged) {
 	case b.Outdated != "" && a.holdsValues(i, b.Status):
 		a.setStartValues(i, b.Outdated)
 	case a.hostOf(i).former && n.pinned && a.holdsValues(i, b.Status):
-		a.setStartValues(i, message.ValuesOf(a.rollout.former.graph, n.path, a.findFormer).Digest())
+		a.setStartValues(i, message.ValuesOf(a.rollout.Former().Graph, n.path, a.findFormer).Digest())
 	case !running(b.Status), b.Status == lifecycle.Starting && n.state != lifecycle.Starting:
 		n.outdated = ""
 	}
@@ -81,7 +81,7 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	mark := a.trackValues(below)
 	a.pinVersions(below)
 	n := &a.nodes[i]
-	a.keepFormerValues(n.path, n.decl)
+	a.rollout.KeepFormerValues(n.path, n.decl)
 	decl := *n.decl
 	decl.Overrides = op.Overrides
 	if op.WithData {

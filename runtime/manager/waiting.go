@@ -315,9 +315,9 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 		a.descents = slices.DeleteFunc(slices.Clone(a.descents), func(d descent) bool { return d.corr == op.ID })
 	}
 	found := len(a.descents) < count
-	if op.Path == "" && a.rollout.status.Open() && a.rollout.corr == op.ID {
+	if op.Path == "" && a.rollout.Open() && a.rollout.Correlation() == op.ID {
 		found = true
-		m.dropRollout(a, "it was cancelled")
+		m.rolling(a).Override("it was cancelled")
 	}
 	if op.Path == "" && m.cancelCommands(a, op.ID) {
 		found = true

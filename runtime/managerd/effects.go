@@ -185,7 +185,7 @@ func (m *Manager) notice(e fsm.Effect) {
 		})
 	case manager.RolloutChanged:
 		if e.Rollout.State == manager.RolloutAborted { // the way back replaces this state before clients can read it
-			m.feed.Publish(feed.Event{What: feed.Aborted, App: e.App, Cause: e.Rollout.Reason, Text: e.Words(), Op: e.ID})
+			m.feed.Publish(feed.Event{What: feed.Aborted, App: e.App, Cause: e.Rollout.Reason, Text: e.Words().String(), Op: e.ID})
 		}
 	case manager.AppChanged:
 		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), App: e.App, Cause: e.Reason, Op: e.ID})

@@ -161,7 +161,7 @@ func history(s eventloop.Step) []store.Record {
 		case manager.Requested:
 			add("operation", e.App, "", e.ID, operationWords(e.Op))
 		case manager.RolloutChanged:
-			add("rollout", e.App, "", e.ID, e.Words())
+			add("rollout", e.App, "", e.ID, e.Words().String())
 		case manager.RuleRan:
 			add("rule", e.App, e.Instance, e.ID, e.Words().String())
 		case manager.TakeoverNote:

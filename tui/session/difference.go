@@ -143,7 +143,7 @@ func (s *Session) Applied() (steps int, over bool, err error) {
 	}
 	s.doing.told = true
 	if r := s.world.Rollout(); r.State != manager.RolloutDone && !r.Settling() {
-		err = errors.New(manager.RolloutChanged{Rollout: r}.Words())
+		err = errors.New(manager.RolloutChanged{Rollout: r}.Words().String())
 	}
 	return s.doing.steps, true, cmp.Or(s.doing.err, err)
 }

@@ -1,0 +1,172 @@
+package rollout
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	spec "github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// A gate passes when its time is over and the agents confirm that their checks ran. Silence alone proves nothing, so a
+// gate without data pauses the rollout.
+
+func newOf(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.New, Type: w.Type} }
+func oldOf(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.Old, Type: w.Type} }
+
+func atGate(w operation.Watch, kind status.CauseKind, detail i18n.Text) reason {
+	return reason{i18n.Textf("%s: %s", w.StageWords(), detail), status.RolloutCause{Kind: kind, Detail: detail}}
+}
+
+// gate returns the open Watch; nil for none. It is the only open step then.
+func (s *State) gate() (*openStep, operation.Watch) {
+	if len(s.open) > 0 {
+		o := &s.open[len(s.open)-1]
+		if op, is := s.opOf(o).(operation.Watch); is {
+			return o, op
+		}
+	}
+	return nil, operation.Watch{}
+}
+
+// beginWatch begins a Watch, or begins it again.
+func (r *Run) beginWatch(o *openStep, op operation.Watch) {
+	r.status.Stage, r.status.StageText, o.passed = op.Stage, op.StageWords(), 0
+	if op.For > 0 {
+		r.status.Until = r.Now.Add(op.For)
+		r.SetGateTimer(op.For)
+	}
+}
+
+func (s *State) leaveGate() { s.status.Stage, s.status.StageText, s.status.Until = "", "", time.Time{} }
+
+// progressOfWatch returns how far a gate has come.
+func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
+	if op.For == 0 {
+		return progress{state: waiting, why: atGate(op, status.CausePromotion, "waits for promote")}
+	}
+	list := r.selected(newOf(op))
+	for _, i := range list {
+		if n := r.At(i); n.Failure != nil && !n.started() && n.Reachable {
+			return failureOf(n)
+		}
+	}
+	if r.Now.Before(r.status.Until) {
+		text := i18n.Textf("is watched for %s", spec.Duration(op.For))
+		return progress{state: waiting, why: atGate(op, status.CauseWait, text)}
+	}
+	if !o.confirming {
+		for _, i := range list {
+			if r.At(i).started() && !r.HostOf(i).Ready {
+				return r.waitsFor(i, "%s is watched")
+			}
+		}
+		o.confirming, o.failure.text = true, r.askForChecks(o, op, list)
+	}
+	if open := r.Unanswered(o.checks); open != nil {
+		text := i18n.Textf("waits for the checks of %s", open[0])
+		return progress{state: waiting, why: atGate(op, status.CauseWait, text), timeout: silentTimeout}
+	}
+	if o.failure.text != "" || o.passed < len(o.checks) {
+		text := i18n.Textf("the gate has no data: %s", cmp.Or(o.failure.text, "a machine has ended"))
+		return progress{state: undecided, why: atGate(op, status.CauseNoData, text)}
+	}
+	return progress{}
+}
+
+// askForChecks asks for the checks of a gate. It returns why some cannot be asked for; "" if all can.
+func (r *Run) askForChecks(o *openStep, op operation.Watch, watched []int32) (missing i18n.Text) {
+	if !slices.ContainsFunc(watched, func(i int32) bool { return r.At(i).started() }) {
+		return i18n.Textf("no new %s is started", op.Type)
+	}
+	for _, event := range op.Events {
+		checks := r.QueryProbes(event, op.For, func(i int32) bool { return !r.selects(oldOf(op), i) })
+		if len(checks) == 0 {
+			missing = i18n.Textf("no started instance has a probe for %s", event)
+		}
+		o.checks = append(slices.Clip(o.checks), checks...)
+	}
+	return missing
+}
+
+// QueryAnswered takes the result of a check for the open gate.
+func (r *Run) QueryAnswered(query *message.ProbeQuery, b *message.RequestResult) {
+	o, _ := r.gate()
+	if o == nil || !o.hasCheck(b.Request) {
+		return
+	}
+	switch b.Outcome {
+	case message.Done:
+		o.passed++
+	case message.Failed:
+		r.Raised(query.Path, i18n.Textf("%s raised %s: %s", query.Path, query.Event, i18n.Pending(b.Reason)))
+	default:
+		o.failure.text = cmp.Or(o.failure.text, i18n.Textf("%s: %s", query.Path, i18n.Pending(b.Reason)))
+	}
+}
+
+// Watches reports whether the open gate watches an event of an instance.
+func (r *Run) Watches(event, path string) bool {
+	_, op := r.gate()
+	i, there := r.Find(path)
+	return there && slices.Contains(op.Events, event) && !r.selects(oldOf(op), i)
+}
+
+// Raised fails the open gate for an event that it Watches.
+func (r *Run) Raised(path string, event i18n.Text) {
+	o, op := r.gate()
+	o.failed = true
+	why := atGate(op, status.CauseEvent, event)
+	why.cause.Path = path
+	r.rejectVersion(why)
+}
+
+// failsGate reports whether the failure of a step is a problem of a new instance that a gate watches, or is going to.
+func (r *Run) failsGate(o *openStep) bool {
+	if _, is := r.opOf(o).(operation.Watch); is {
+		return true
+	}
+	for _, path := range o.instances() {
+		n, i, _ := r.lookup(path)
+		if n.Failure == nil || n.started() || wasInterrupted(n.Failure) {
+			continue
+		}
+		for _, step := range r.steps[r.next:] {
+			if op, is := step.Op.(operation.Watch); is && op.For > 0 && r.selects(newOf(op), i) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// rejectVersion aborts the rollout. Beyond its point of no return it pauses it.
+func (r *Run) rejectVersion(why reason) {
+	if r.status.NoReturn != "" {
+		r.status.Until = time.Time{}
+		r.fail(why)
+		return
+	}
+	r.status.Back = true
+	r.drop(why)
+}
+
+// Promote passes the open gate.
+func (r *Run) Promote() error {
+	if !r.Open() {
+		return i18n.Errorf("promote the rollout of %s: no rollout is in progress", r.App)
+	}
+	if o, _ := r.gate(); o == nil {
+		return i18n.Errorf("promote the rollout of %s: it is at no gate; %s", r.App, r.status.Headline())
+	}
+	r.open = r.open[:len(r.open)-1]
+	r.status.Done++
+	r.status.Failed, r.status.Back = false, false
+	r.leaveGate()
+	r.set(status.RolloutRunning, reason{})
+	return nil
+}

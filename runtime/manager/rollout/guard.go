@@ -1,0 +1,149 @@
+package rollout
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/operation"
+)
+
+// guard checks the steps that a rollout begins at one moment.
+type guard struct {
+	*Run
+	census *Census
+}
+
+// holds returns what a step has to wait for; done if it may begin.
+func (g *guard) holds(op operation.Op) progress {
+	if held := g.awaitInvariants(op); held.state == waiting {
+		g.others = wait{}
+		return held
+	}
+	top, leaves := g.Find(g.leavesService(op))
+	if !leaves || !g.hasBarrier() {
+		g.others = wait{}
+		return progress{}
+	}
+	if held := g.awaitOthers(top); held.state == waiting {
+		return held
+	}
+	g.others = wait{}
+	return g.awaitJobs(top)
+}
+
+func (g *guard) awaitInvariants(op operation.Op) progress {
+	var format i18n.Text
+	var subject string
+	switch op := op.(type) {
+	case operation.Restart, operation.Reload:
+		format, subject = "the upgrade of %s waits: %s", upgraded(op)
+	case operation.StartAlone:
+		format, subject = "the start of %s waits: %s", op.Path
+	case operation.DeployAndStart:
+		format, subject = "the start of %s waits: %s", op.Path
+	case operation.Request:
+		format, subject = "the stop of %s waits: %s", op.Path
+	case operation.Weigh:
+		format, subject = "the weight of %s waits: %s", op.Subject.String()
+	case operation.SetGraph, operation.Remove:
+		g.census = nil
+	}
+	if g.order == nil || format == "" {
+		return progress{}
+	}
+	if g.census == nil {
+		if machine, found := g.Unheard(); found {
+			return g.waitsFor(machine, "%s starts")
+		}
+		if g.UndoesDrain() {
+			return waits("what the last rollout has drained is published again", model.DefaultDrain)
+		}
+		g.census = newCensus(g.Run, g.order.Invariants)
+	}
+	err := cmp.Or(g.census.keepsDefaults(op), g.census.needsSilent(op), g.census.try(op))
+	if err == nil {
+		return progress{}
+	}
+	now := waits(i18n.Textf(format, subject, err), 0)
+	if !g.Busy() {
+		now.timeout = silentTimeout
+	}
+	return now
+}
+
+// leavesService returns an instance that a step takes out of service; "" for none.
+func (r *Run) leavesService(op operation.Op) string {
+	switch op := op.(type) {
+	case operation.Restart:
+		return op.Path
+	case operation.Request:
+		return op.Path
+	case operation.Weigh:
+		list := r.selected(op.Subject)
+		if at := slices.IndexFunc(list, r.InService); at >= 0 && op.Weight == 0 && !op.Reset {
+			return r.At(list[at]).Path
+		}
+	}
+	return ""
+}
+
+// awaitOthers holds the first step of a batch that takes instances out of service, until their importers have the other
+// instances of these components. A replaced rollout or a repair may have just started those.
+func (r *Run) awaitOthers(top int32) progress {
+	if len(r.open) > 0 || !r.At(top).started() {
+		return progress{}
+	}
+	if r.Awaits(isWeight) { // at a machine that has come back
+		return importsAreApplied
+	}
+	others, restarting := r.peers(r.At(top).Path)
+	if restarting != "" {
+		return waits(i18n.Textf("%s restarts with changed imports", restarting), 0)
+	}
+	awaited := ""
+	if others != nil {
+		r.others.checks, awaited = r.AwaitImporters(others, []int32{top}, r.others.checks)
+	}
+	if r.others.until.IsZero() {
+		r.others.until = r.Now.Add(model.DefaultDrain)
+	}
+	if awaited == "" || r.Online && !r.Now.Before(r.others.until) && !r.Restarts(r.others.checks) {
+		return progress{} // after the timeout, the drain names the importer
+	}
+	return importsAreApplied
+}
+
+// peers returns the other started instances of the components of a subtree, or an instance whose restart comes first.
+func (r *Run) peers(path string) (others []int32, restarting string) {
+	below := r.Subtree(path, true)
+	if exporter := r.RestartingExporter(below); exporter != "" {
+		return nil, exporter
+	}
+	var components []string
+	for _, i := range below {
+		components = append(components, r.At(i).Component)
+	}
+	for i := range r.Slots() {
+		switch n := r.At(i); {
+		case !n.started() || !n.Reachable || !slices.Contains(components, n.Component):
+		case n.HasTurn:
+			return nil, n.Path
+		case !model.Within(n.Path, path):
+			others = append(others, i)
+		}
+	}
+	return others, ""
+}
+
+// awaitJobs holds a step that would interrupt a job.
+func (r *Run) awaitJobs(top int32) progress {
+	for _, i := range r.Subtree(r.At(top).Path, false) {
+		if n := r.At(i); n.State == lifecycle.Starting && r.Graph().Policy(n.Component).Job && n.Reachable {
+			return r.waitsFor(i, "%s starts")
+		}
+	}
+	return progress{}
+}

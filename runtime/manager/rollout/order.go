@@ -1,0 +1,191 @@
+package rollout
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	spec "github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/operation"
+)
+
+// In a rollout with an order, an old instance is pinned until its turn: whatever starts or deploys it meanwhile gives it
+// the former version. So a repair or a rule cannot spread a version that has not passed its gates.
+
+// Former is the model that the application had when the rollout began.
+type Former struct {
+	Graph   *model.Graph
+	Recipes map[string][]message.File
+	Decls   map[string]*model.Instance // by path, where values have changed since
+}
+
+// Former returns the former model, which must not be changed; the zero value without an order.
+func (s *State) Former() Former { return s.former }
+
+// Ordered reports whether the rollout has an order.
+func (s *State) Ordered() bool { return s.order != nil }
+
+// Returning reports whether it has an order that leads to an earlier release.
+func (s *State) Returning() bool { return s.order != nil && s.order.Back }
+
+// ServesAlone reports whether one instance of a component will be left to serve during the upgrade of the others.
+func (s *State) ServesAlone(component string) bool {
+	return s.order != nil && slices.ContainsFunc(s.order.Invariants, func(l spec.Line) bool {
+		return l.Default() && l.Amount.N == 1 && l.Subject.Type == component
+	})
+}
+
+// beginOrder pins the old instances of a new rollout. last is the one that it replaces.
+func (r *Run) beginOrder(order *operation.Order, present Former, last *State) {
+	if order == nil {
+		r.endOrder()
+		return
+	}
+	r.unpin(r.Subtree("", false))
+	r.order, r.former = order, present
+	if last.order != nil && !last.order.Back && !order.Back && last.status.NoReturn == "" {
+		r.former = last.former // the present model has not passed its gates
+	}
+	if last.order != nil && !order.Back { // the last good release is still the one before its job
+		r.status.NoReturn, r.status.NoReturnText = last.status.NoReturn, last.status.NoReturnText
+	}
+	for _, path := range order.Old {
+		if i, ok := r.Find(path); ok {
+			r.SetPinned(i, true)
+		}
+	}
+}
+
+// endOrder lets all instances follow the present model, with their own weights.
+func (r *Run) endOrder() {
+	r.order, r.former, r.weights = nil, Former{}, nil
+	r.unpin(r.Subtree("", false))
+	r.ResetWeights()
+}
+
+// unpin lets the next start of some instances upgrade them.
+func (r *Run) unpin(list []int32) {
+	for _, i := range list {
+		r.SetPinned(i, false)
+	}
+}
+
+// turnOf returns the instances that an operation upgrades.
+func (r *Run) turnOf(op operation.Op) []int32 {
+	n, i, ok := r.lookup(upgraded(op))
+	if !ok {
+		return nil
+	}
+	if _, restarts := op.(operation.Restart); restarts {
+		return slices.DeleteFunc(r.Subtree(n.Path, false), func(d int32) bool { return r.At(d).Host != n.Host })
+	}
+	return []int32{i}
+}
+
+// Age returns the age that an instance has after its next start.
+func (s *State) Age(component string, pinned bool) spec.Age {
+	if s.order == nil {
+		return spec.AnyAge
+	}
+	if _, changes := slices.BinarySearch(s.order.Changing, component); !changes {
+		return spec.AnyAge
+	}
+	if pinned {
+		return spec.Old
+	}
+	return spec.New
+}
+
+// KeepFormerValues is called before the values of an instance change.
+func (s *State) KeepFormerValues(path string, decl *model.Instance) {
+	if s.order == nil || s.former.Decls[path] != nil {
+		return
+	}
+	if s.former.Decls == nil {
+		s.former.Decls = map[string]*model.Instance{}
+	}
+	s.former.Decls[path] = decl
+}
+
+// LastPinned returns, by component, the path of the pinned instance that is upgraded last.
+func (r *Run) LastPinned() map[string]string {
+	if r.order == nil || r.order.Back {
+		return nil
+	}
+	last := map[string]string{}
+	for _, step := range r.steps[r.next:] {
+		for _, i := range r.turnOf(step.Op) {
+			if n := r.At(i); n.Pinned {
+				last[n.Component] = n.Path
+			}
+		}
+	}
+	return last
+}
+
+// Join pins the instances that a rule or a user adds, as long as others of their component are. They get the remaining
+// steps of the last of these.
+func (r *Run) Join(top int32) {
+	last, follows := r.LastPinned(), map[string][]string{}
+	for _, i := range r.Subtree(r.At(top).Path, false) {
+		n := r.At(i)
+		if leader := last[n.Component]; leader != "" {
+			r.SetPinned(i, true)
+			follows[leader] = append(follows[leader], n.Path)
+		}
+	}
+	if len(follows) == 0 {
+		return
+	}
+	steps := slices.Clone(r.steps[:r.next])
+	numbers := make([][]int, len(r.steps)) // the new ones of each step and its copies
+	for k, step := range r.steps {
+		if k < r.next {
+			numbers[k] = []int{k + 1}
+			continue
+		}
+		step.After = nil
+		for _, n := range r.steps[k].After {
+			step.After = append(step.After, numbers[n-1]...)
+		}
+		steps = append(steps, step)
+		numbers[k] = []int{len(steps)}
+		for _, op := range copiesOf(step.Op, follows) {
+			steps = append(steps, operation.RolloutStep{Op: op, Gate: step.Gate, After: []int{len(steps)}})
+			numbers[k] = append(numbers[k], len(steps))
+			if upgraded(op) != "" {
+				r.status.Upgrades++
+			}
+		}
+	}
+	r.steps, r.status.Steps = steps, len(steps)
+}
+
+// copiesOf returns an operation for the instances that follow the one that it concerns.
+func copiesOf(op operation.Op, follows map[string][]string) (ops []operation.Op) {
+	switch op := op.(type) {
+	case operation.Restart:
+		var tops []string
+		for _, leader := range slices.Sorted(maps.Keys(follows)) { // parents come first
+			for _, path := range follows[leader] {
+				if model.Within(leader, op.Path) && !slices.ContainsFunc(tops, func(top string) bool { return model.Within(path, top) }) {
+					ops, tops = append(ops, operation.Restart{Path: path}), append(tops, path)
+				}
+			}
+		}
+	case operation.Reload:
+		for _, path := range follows[op.Path] {
+			ops = append(ops, operation.Reload{Path: path})
+		}
+	case operation.StartAlone:
+		for _, path := range follows[op.Path] {
+			ops = append(ops, operation.StartAlone{Path: path, Upgrade: op.Upgrade})
+		}
+	case operation.Request:
+		for _, path := range follows[op.Path] {
+			ops = append(ops, operation.Request{Path: path, State: op.State})
+		}
+	}
+	return ops
+}

@@ -1,0 +1,339 @@
+package rollout
+
+import (
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/barrier"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// reason is why a rollout has its state, for users and for programs.
+type reason struct {
+	text  i18n.Text
+	cause status.RolloutCause
+}
+
+func because(kind status.CauseKind, text i18n.Text) reason {
+	return reason{text, status.RolloutCause{Kind: kind}}
+}
+
+// stepState is the state of a progress.
+type stepState uint8
+
+const (
+	done        stepState = iota // the step has had its effect
+	waiting                      // it goes on by itself
+	failed                       // only a user repeats it
+	interrupted                  // it has failed because an agent ended, and may be repeated
+	undecided                    // a gate has no data
+)
+
+// progress is how far a step has come. The zero value is done; all other states have a reason.
+type progress struct {
+	state stepState
+	why   reason
+	// subject, if any, is the argument that the reason lacks. Of the many waits of a batch, only one is put in words.
+	subject string
+	timeout time.Duration // how long a wait may last before the rollout stalls; 0 for as long as recipes may run
+}
+
+// How long a rollout waits before it stalls.
+const (
+	idleTimeout   = 5 * time.Second  // nothing runs; exports may be on their way
+	silentTimeout = status.Returning // an agent or the broker does not answer
+)
+
+func (p progress) failed() bool { return p.state == failed || p.state == interrupted }
+
+func (p progress) reason() reason {
+	if p.subject != "" {
+		p.why.text = i18n.Textf(p.why.text, p.subject)
+	}
+	return p.why
+}
+
+// outlasts reports whether a wait is shown in place of an earlier one, because only it can last for ever.
+func (p progress) outlasts(first progress) bool {
+	return p.state == waiting && (first.state == done || first.timeout > 0 && p.timeout == 0)
+}
+
+func (p progress) interruptedIf(agentEnded bool) progress {
+	if agentEnded {
+		p.state = interrupted
+	}
+	return p
+}
+
+func waits(text i18n.Text, timeout time.Duration) progress {
+	return progress{state: waiting, why: because(status.CauseWait, text), timeout: timeout}
+}
+
+// fails returns a failure. path is "" if the instance is not known.
+func fails(path string, text i18n.Text) progress {
+	return progress{state: failed, why: reason{text, status.RolloutCause{Kind: status.CauseFailure, Path: path}}}
+}
+
+// failureOf returns the failure that an instance has.
+func failureOf(n Instance) progress {
+	p := fails(n.Path, i18n.Textf("%s: %s", n.Path, n.Failure.Words()))
+	p.why.cause.Operation = n.Failure.Operation
+	return p
+}
+
+func failedAt(f *lifecycle.Failure, op lifecycle.Operation) bool {
+	return f != nil && f.Operation == op.String()
+}
+
+// waitsFor returns the progress of a step that waits for the agent of an instance. The format takes its path.
+func (r *Run) waitsFor(i int32, format i18n.Text) progress {
+	n, host := r.At(i), r.HostOf(i)
+	switch {
+	case !r.Online:
+		return waits("the broker is not reachable", silentTimeout)
+	case host.Silent:
+		return waits(i18n.Textf("the agent of %s does not answer", host.Path), silentTimeout)
+	case host.Draining:
+		format = "%s is drained"
+	case n.State == lifecycle.Deploying:
+		format = "%s is deploying"
+	case n.State == lifecycle.Starting:
+		format = "%s is starting"
+	case n.State == lifecycle.Stopping:
+		format = "%s is stopping"
+	case n.State == lifecycle.Undeploying:
+		format = "%s is undeploying"
+	}
+	return progress{state: waiting, why: because(status.CauseWait, format), subject: n.Path}
+}
+
+// progressOf returns how far an open step has come.
+func (r *Run) progressOf(o *openStep) progress {
+	switch op := r.opOf(o).(type) {
+	case operation.Weigh:
+		return r.progressOfWeigh(o, op)
+	case operation.Watch:
+		return r.progressOfWatch(o, op)
+	case operation.SetRecipes:
+		return r.progressOfFetch(o)
+	}
+	top, there := r.Find(o.path)
+	if !there {
+		return progress{}
+	}
+	switch op := r.opOf(o).(type) {
+	case operation.Remove:
+		return r.waitsFor(top, "%s is being removed")
+	case operation.Request:
+		if op.State == lifecycle.DeployedStopped {
+			return r.progressOfStop(top)
+		}
+		return r.progressOfUndeployment(o, top)
+	}
+	if !o.confirming {
+		_, restarts := r.opOf(o).(operation.Restart)
+		if now := r.progressOfStart(o, restarts); now.state != done {
+			o.checks = nil
+			return now
+		}
+		if now := r.askByDryRuns(o, top); now.state != done {
+			return now
+		}
+		o.confirming = true
+		r.MarkDirty()
+	}
+	return r.progressOfImporters(o, top)
+}
+
+// progressOfFetch waits for the files that are fetched ahead. A silent machine gets its files with its upgrade.
+func (r *Run) progressOfFetch(o *openStep) progress {
+	for _, path := range r.Unanswered(o.checks) {
+		if n, i, _ := r.lookup(path); n.Reachable {
+			return r.waitsFor(i, "%s gets its new files")
+		}
+	}
+	if o.failure.text != "" {
+		return fails("", o.failure.text)
+	}
+	return progress{}
+}
+
+// progressOfImporters returns how far the importers have taken back what a step has started.
+func (r *Run) progressOfImporters(o *openStep, top int32) progress {
+	awaited := ""
+	if _, reloads := r.opOf(o).(operation.Reload); !reloads {
+		o.checks, awaited = r.AwaitImporters(r.Subtree(o.path, false), []int32{top}, o.checks)
+	}
+	if i, own := r.Find(awaited); own && model.Within(awaited, o.path) {
+		return r.waitsFor(i, "%s publishes its exports")
+	}
+	if awaited != "" {
+		return r.waitsForImporter(o, i18n.Textf("%s takes %s back", awaited, o.path))
+	}
+	for _, path := range o.importers { // those that stopped for lack of it start again
+		if n, i, _ := r.lookup(path); n.Reachable && (n.State.Transitive() || r.aboutToStart(i)) {
+			now := r.waitsFor(i, "%s starts again")
+			if !n.State.Transitive() {
+				now.timeout = max(now.timeout, idleTimeout)
+			}
+			return now
+		}
+	}
+	return r.resultOfUpdates(o)
+}
+
+// resultOfUpdates fails a step once if an importer could not apply it.
+func (r *Run) resultOfUpdates(o *openStep) progress {
+	problem := r.FailedUpdate(o.checks)
+	if problem == "" || o.forced {
+		return progress{}
+	}
+	o.forced = true
+	return fails("", problem)
+}
+
+// waitsForImporter returns the progress of a step that waits for an update. Restarts have their own limits.
+func (r *Run) waitsForImporter(o *openStep, text i18n.Text) progress {
+	if r.Restarts(o.checks) {
+		return waits(text, 0)
+	}
+	return waits(text, model.DefaultDrain)
+}
+
+// aboutToStart reports whether an instance waits only for exports that started instances have published.
+func (r *Run) aboutToStart(i int32) bool {
+	n := r.At(i)
+	return n.State == lifecycle.Unresolved && n.Failure == nil && r.MissingExport(i) == ""
+}
+
+// progressOfStop waits for the answer to a stop. One whose recipe fails counts as done.
+func (r *Run) progressOfStop(i int32) progress {
+	if r.Requested(i) {
+		return r.waitsFor(i, "%s is being stopped")
+	}
+	return progress{}
+}
+
+func (r *Run) progressOfUndeployment(o *openStep, i int32) progress {
+	switch n := r.At(i); {
+	case r.Requested(i) || n.State.Transitive():
+		return r.waitsFor(i, "%s is being undeployed")
+	case n.State == lifecycle.NotDeployed:
+		return progress{}
+	case o.failure.quotes(n.Failure):
+		return failureOf(n).interruptedIf(o.failure.interrupted)
+	case o.failure.text != "":
+		return o.failure.at(n.Path)
+	case n.Failure != nil && !n.Failure.Time.Equal(o.earlier):
+		return failureOf(n)
+	default:
+		return fails(n.Path, i18n.Textf("%s is %s: its undeployment was cancelled", n.Path, n.State.Words()))
+	}
+}
+
+// progressOfStart returns how far the instances of a step are started.
+func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
+	for k, path := range o.instances() {
+		i, ok := r.Find(path)
+		if !ok {
+			continue
+		}
+		serves := k < len(o.serving)
+		now := r.progressOfInstance(i, serves)
+		if now.state == done && serves && restarts {
+			now = resultOfStop(r.At(i))
+		}
+		if now.failed() && first.state == done {
+			return now
+		}
+		if now.outlasts(first) {
+			first = now
+		}
+	}
+	if first.state == waiting || o.failure.text == "" {
+		return first
+	}
+	if r.outdatedWhileStarted(o) {
+		return o.failure.at(o.path)
+	}
+	for _, path := range o.instances() {
+		if i, ok := r.Find(path); ok && !r.MeantToRun(i) { // such as files that did not arrive
+			return o.failure.at(path)
+		}
+	}
+	return first
+}
+
+// resultOfStop fails for an instance that is started again after a failed stop, because the former program may be the
+// one that runs.
+func resultOfStop(n Instance) progress {
+	if !n.started() || !failedAt(n.Failure, lifecycle.Stop) || wasInterrupted(n.Failure) {
+		return progress{}
+	}
+	return failureOf(n)
+}
+
+// progressOfInstance returns how far an instance is started. Unless it has to serve, it may wait for others. One that a
+// user has stopped meanwhile is not waited for.
+func (r *Run) progressOfInstance(i int32, serves bool) progress {
+	n := r.At(i)
+	switch f := n.Failure; {
+	case r.Pending(i):
+		return r.waitsFor(i, "%s is being upgraded")
+	case n.State == lifecycle.Starting && f != nil && (f.Operation == lifecycle.Unready || f.Persistent):
+		return failureOf(n)
+	case n.Machine && n.State == lifecycle.Problem && !r.HostOf(i).SetupFailed, n.State.Transitive():
+		return r.waitsFor(i, "%s starts")
+	case n.started():
+		return progress{}
+	case f.Retried():
+		return r.waitsFor(i, "%s failed, and is tried again")
+	case f != nil && (!n.State.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed):
+		return failureOf(n).interruptedIf(wasInterrupted(f))
+	case !n.State.Waits() || !serves && (!r.hasBarrier() || !r.aboutToStart(i)):
+		return progress{}
+	}
+	now := r.waitsToStart(i)
+	if now.timeout == 0 && !r.Busy() {
+		now.timeout = idleTimeout
+	}
+	return now
+}
+
+// waitsToStart returns the progress of an instance that waits for its parent or its imports.
+func (r *Run) waitsToStart(i int32) progress {
+	n, host := r.At(i), r.HostOf(i)
+	if n.State != lifecycle.Unresolved {
+		return r.waitsFor(i, "%s waits for its parent")
+	}
+	if prefix := r.MissingExport(i); prefix != "" && r.Online && !host.Silent && !host.Draining {
+		return waits(i18n.Textf("%s waits for %s", n.Path, prefix), 0)
+	}
+	return r.waitsFor(i, "%s waits for its imports")
+}
+
+var importsAreApplied = waits("the instances apply their imports", 0)
+
+// progressOfEnd returns what a rollout waits for after its last step. Unless it has to return after a failure, it also
+// ends when nothing more will happen. The result of the barrier then says what is wrong.
+func (r *Run) progressOfEnd() progress {
+	if !r.hasBarrier() {
+		return r.progressOfAll()
+	}
+	result := r.Settle()
+	i, _ := r.Find(result.Path)
+	switch {
+	case result.Cause == barrier.Working:
+		return waits("the last instances start", 0)
+	case result.Cause == barrier.Updating:
+		return importsAreApplied
+	case result.Cause == barrier.Unheard, r.orBack && result.Cause == barrier.Unreachable:
+		return r.waitsFor(i, "%s starts")
+	case r.orBack && result.State != barrier.Settled && r.At(i).Failure != nil:
+		return failureOf(Instance{Path: result.Path, Failure: r.At(i).Failure})
+	}
+	return progress{}
+}

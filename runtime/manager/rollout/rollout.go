@@ -1,0 +1,258 @@
+// Package rollout executes the steps of a plan inside of the manager.
+//
+// What comes next follows from the State and from the states of the instances alone, so a manager that restarts needs
+// no code of its own to continue. The package reads no clock, and reaches instances only through a World.
+package rollout
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// Run is a rollout during one event. It is not kept.
+type Run struct {
+	*State
+	World
+}
+
+// Replace puts a new rollout, whose steps have passed CheckSteps, in the place of the last one. Start follows.
+func (r *Run) Replace(op operation.Rollout, corr string, present Former) {
+	s := status.RolloutStatus{ID: r.status.ID + 1, Release: op.Release, Began: r.Now, Steps: len(op.Steps)}
+	for _, step := range op.Steps {
+		if upgraded(step.Op) != "" {
+			s.Upgrades++
+		}
+	}
+	last := *r.State
+	*r.State = State{status: s, corr: corr, steps: op.Steps, targets: op.Targets, orBack: op.OrBack}
+	r.beginOrder(op.Order, present, &last)
+}
+
+// Start lets Advance begin the steps of a new rollout.
+func (r *Run) Start() {
+	r.associateTargets()
+	r.set(status.RolloutRunning, reason{})
+}
+
+// associateTargets gives the machine components of the present graph the targets of the rollout.
+func (r *Run) associateTargets() {
+	for _, component := range slices.Sorted(maps.Keys(r.targets)) {
+		r.Associate(component, r.targets[component])
+	}
+}
+
+// hasReason compares in English if it must, because an older store has nothing else.
+func (s *State) hasReason(why reason) bool {
+	return s.status.ReasonText == why.text || s.status.Reason == why.text.String()
+}
+
+// set changes the state of the rollout.
+func (r *Run) set(state status.RolloutState, why reason) {
+	s := &r.status
+	changed := s.State != state
+	if !changed && r.hasReason(why) {
+		return
+	}
+	s.State, s.Reason, s.ReasonText, s.Cause = state, why.text.String(), why.text, why.cause
+	r.Touch()
+	if !changed {
+		return
+	}
+	if !r.holdRules() {
+		r.ReleaseRules()
+	}
+	if !r.Running() {
+		r.stallAt(time.Time{})
+	}
+	if !r.Open() {
+		s.Ended = r.Now
+		r.leaveGate()
+		if r.order != nil && (state == status.RolloutDone || !s.Back) {
+			r.endOrder()
+		}
+		r.steps, r.targets, r.open, r.next, r.accepted = nil, nil, nil, 0, 0
+	}
+	r.StateChanged(*s)
+}
+
+// holdRules holds the rules while a rollout without an order runs, because they would take it for load or a failure.
+func (r *Run) holdRules() bool { return r.Running() && r.order == nil && r.HoldRules() }
+
+// fail pauses the rollout after a failure.
+func (r *Run) fail(why reason) {
+	if r.status.Failed {
+		return // the first failure tells most
+	}
+	r.status.Failed, r.status.Back = true, r.rollsBack()
+	r.set(status.RolloutPaused, why)
+}
+
+// rollsBack reports whether a failure asks for the former release.
+func (s *State) rollsBack() bool { return s.orBack && s.status.NoReturn == "" }
+
+var onRequest = because(status.CauseRequest, "on request")
+
+// Pause lets the rollout begin no further step.
+func (r *Run) Pause() error {
+	if !r.Open() {
+		return i18n.Errorf("pause the rollout of %s: no rollout is in progress", r.App)
+	}
+	if r.Active() {
+		r.set(status.RolloutPaused, onRequest)
+	}
+	return nil
+}
+
+// Continue ends a pause, and repeats the steps that have failed.
+func (r *Run) Continue() error {
+	if !r.Open() {
+		return i18n.Errorf("continue the rollout of %s: no rollout is in progress", r.App)
+	}
+	r.status.Failed, r.status.Refused, r.status.Back, r.refusals = false, false, false, nil
+	r.set(status.RolloutRunning, reason{})
+	for k := range r.open {
+		if o := &r.open[k]; o.failed {
+			o.failed, o.failure, o.tries, o.confirming, o.checks = false, requestFailure{}, 0, false, nil
+			r.executeStep(o)
+			r.startStopped(o)
+		}
+	}
+	return nil
+}
+
+// Abort drops the remaining steps, and asks for the former release.
+func (r *Run) Abort() error {
+	switch {
+	case !r.Open():
+		return i18n.Errorf("abort the rollout of %s: no rollout is in progress", r.App)
+	case r.Returning():
+		return i18n.Errorf("abort the rollout of %s: it is already the way back; pause it, or push other files", r.App)
+	case r.status.NoReturn != "":
+		return i18n.Errorf(
+			"abort the rollout of %s: it is past its point of no return: %s; let it finish, or push a corrected release",
+			r.App, r.status.NoReturnText)
+	}
+	r.status.Back = true
+	r.drop(onRequest)
+	return nil
+}
+
+// Override ends an open rollout because of another operation.
+func (r *Run) Override(why i18n.Text) { r.drop(because(status.CauseOverridden, why)) }
+
+// drop ends an open rollout. What is being drained keeps running.
+func (r *Run) drop(why reason) {
+	if r.Open() {
+		r.RevokeStops()
+		r.set(status.RolloutAborted, why)
+	}
+}
+
+// Discard ends the rollout of a restored backup, without a rollback. It reports whether one was open.
+func (r *Run) Discard() bool {
+	r.status.Back = false
+	if !r.Open() {
+		return false
+	}
+	r.set(status.RolloutAborted, because(status.CauseOverridden, "the manager was restored from a backup"))
+	return true
+}
+
+// HoldStop revokes a stop and pauses the rollout, because importers may still use the instance. It reports whether it did.
+func (r *Run) HoldStop(path string, problem i18n.Text, revoke func()) bool {
+	at := slices.IndexFunc(r.open, func(o openStep) bool { return o.path == path })
+	if at < 0 || r.open[at].forced {
+		return false
+	}
+	revoke()
+	r.open[at].failed, r.open[at].forced = true, true
+	text := i18n.Textf("%s; %s still runs, and is stopped anyway if the rollout is continued", problem, path)
+	r.fail(because(status.CauseFailure, text))
+	return true
+}
+
+// Advance closes the steps that have had their effect, and begins those that no longer wait.
+func (r *Run) Advance() {
+	now := r.closeSteps()
+	for r.Active() && r.next < len(r.steps) {
+		begun := r.next
+		if held := r.beginSteps(); r.next == begun {
+			now = cmp.Or(now, held)
+			break
+		}
+		now = r.closeSteps()
+	}
+	if !r.Active() {
+		return
+	}
+	finished := len(r.open) == 0 && r.next == len(r.steps)
+	if finished && (r.refusals == nil || r.orBack) {
+		now = r.progressOfEnd()
+	}
+	switch {
+	case now.failed():
+		r.fail(now.reason())
+	case !finished || now.state == waiting:
+		r.await(now)
+	case r.refusals != nil:
+		r.status.Refused = true
+		r.fail(because(status.CauseRefusal, i18n.Join("\n", r.refusals...)))
+	default:
+		r.set(status.RolloutDone, reason{})
+	}
+}
+
+// await records what the rollout waits for. It stalls if that stays the same for longer than its timeout.
+func (r *Run) await(now progress) {
+	why := now.reason()
+	same := r.hasReason(why)
+	if r.status.State == status.RolloutStalled && same && now.timeout > 0 {
+		return
+	}
+	switch {
+	case now.timeout == 0:
+		r.stallAt(time.Time{})
+	case !same || r.until.IsZero():
+		r.stallAt(r.Now.Add(now.timeout))
+	}
+	r.set(status.RolloutRunning, why)
+}
+
+// stallAt sets the time at which the rollout stalls; zero for never.
+func (r *Run) stallAt(at time.Time) {
+	if r.until.Equal(at) {
+		return
+	}
+	r.until = at
+	after := time.Duration(-1)
+	if !at.IsZero() {
+		after = at.Sub(r.Now)
+	}
+	r.SetStallTimer(after)
+}
+
+// Stall marks the rollout as stalled, when its timer fires.
+func (r *Run) Stall() {
+	if r.Running() && !r.until.IsZero() {
+		r.status.Back = r.rollsBack()
+		r.set(status.RolloutStalled, reason{r.status.ReasonText, r.status.Cause})
+	}
+}
+
+// Restore begins the timeout again after a restart of the manager, so that no client takes an earlier stall for the
+// present one.
+func (r *Run) Restore() {
+	if r.status.Until.After(r.Now) {
+		r.SetGateTimer(r.status.Until.Sub(r.Now))
+	}
+	if r.Active() {
+		r.until = time.Time{}
+		r.set(status.RolloutRunning, reason{})
+	}
+}

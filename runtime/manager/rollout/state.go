@@ -1,0 +1,155 @@
+package rollout
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/barrier"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// State is the last rollout of an application. The zero value means that there was none.
+//
+// Its invariants, of which Validate checks the first three:
+//   - 0 <= accepted <= next <= len(steps), and a step waits only for earlier ones.
+//   - The open steps have begun, and are sorted by number.
+//   - An order comes with a former graph.
+//   - After its end it has no steps. Order, former model and weights outlast an abort, until the rollback begins.
+//   - Only open and the former declarations are changed in place, so a clone shares the rest.
+type State struct {
+	status   status.RolloutStatus // without what Status derives
+	corr     string
+	steps    []operation.RolloutStep
+	targets  map[string]string
+	orBack   bool
+	next     int         // number of the steps that have begun
+	open     []openStep  // those of them that have not had their effect
+	accepted int         // number of the steps whose crashes do not pause it again
+	refusals []i18n.Text // of starts; the other steps are still done
+	until    time.Time   // when it stalls unless something happens; zero for never
+	others   wait        // see awaitOthers
+
+	order   *operation.Order
+	former  Former
+	weights []operation.Weigh // in the order of their steps
+}
+
+// wait is a limited wait for importers.
+type wait struct {
+	checks []barrier.Check
+	until  time.Time
+}
+
+// Clone returns a state that can be changed independently.
+func (s *State) Clone() State {
+	c := *s
+	c.open, c.former.Decls = slices.Clone(s.open), maps.Clone(s.former.Decls)
+	return c
+}
+
+// Open reports whether the rollout has not ended.
+func (s *State) Open() bool { return s.Active() || s.status.State == status.RolloutPaused }
+
+// Active reports whether the rollout begins its next step as soon as it can.
+func (s *State) Active() bool { return s.Running() || s.status.State == status.RolloutStalled }
+
+// Running reports whether it is active and has not stalled.
+func (s *State) Running() bool { return s.status.State == status.RolloutRunning }
+
+// Correlation returns the id of the operation that began it. Its requests have that id.
+func (s *State) Correlation() string { return s.corr }
+
+// Begun returns the number of the steps that were requested.
+func (s *State) Begun() int { return s.status.Begun }
+
+// HasTimer reports whether it is going to stall, or to leave a gate, without another event.
+func (s *State) HasTimer(now time.Time) bool { return !s.until.IsZero() || now.Before(s.status.Until) }
+
+// WaitsLimited reports whether it has a wait without a timer, whose end a later Advance notices.
+func (s *State) WaitsLimited() bool { return s.Active() && !s.others.until.IsZero() }
+
+// Status describes the rollout for clients.
+func (s *State) Status() status.RolloutStatus {
+	out := s.status
+	out.Returning = s.Returning()
+	for _, step := range s.steps[s.next:] {
+		if path := upgraded(step.Op); path != "" {
+			out.Waiting = append(out.Waiting, path)
+		}
+	}
+	for k, step := range s.steps {
+		if gate, is := step.Op.(operation.Watch); is {
+			out.Stages, out.StageTexts = append(out.Stages, gate.Stage), append(out.StageTexts, gate.StageWords())
+			if k < s.next && !s.isOpen(k+1) {
+				out.Passed++
+			}
+		}
+	}
+	return out
+}
+
+func (s *State) isOpen(number int) bool {
+	_, open := slices.BinarySearchFunc(s.open, number, func(o openStep, n int) int { return o.number - n })
+	return open
+}
+
+func (s *State) opOf(o *openStep) operation.Op { return s.steps[o.number-1].Op }
+
+// Leaving returns the paths of the instances whose removal has not begun.
+func (s *State) Leaving() (paths []string) {
+	for _, step := range s.steps[s.next:] {
+		if op, is := step.Op.(operation.Remove); is {
+			paths = append(paths, op.Path)
+		}
+	}
+	return paths
+}
+
+// Recipes returns the recipes of its steps and of the former model.
+func (s *State) Recipes() (recipes []operation.Recipe) {
+	for _, step := range s.steps {
+		if op, is := step.Op.(operation.SetRecipes); is {
+			recipes = append(recipes, op.Recipes...)
+		}
+	}
+	for _, c := range slices.Sorted(maps.Keys(s.former.Recipes)) {
+		recipes = append(recipes, operation.Recipe{Component: c, Files: s.former.Recipes[c]})
+	}
+	return recipes
+}
+
+// upgraded returns the path of the instance that an operation upgrades; "" for none.
+func upgraded(op operation.Op) string {
+	switch op := op.(type) {
+	case operation.Restart:
+		return op.Path
+	case operation.Reload:
+		return op.Path
+	case operation.StartAlone:
+		if op.Upgrade {
+			return op.Path
+		}
+	}
+	return ""
+}
+
+// CheckSteps refuses steps that no plan has.
+func CheckSteps(steps []operation.RolloutStep) error {
+	for k, step := range steps {
+		switch step.Op.(type) {
+		case nil, operation.Describe, operation.Request, operation.Remove, operation.Rename, operation.SetValues,
+			operation.SetGraph, operation.SetRecipes, operation.SetScripts, operation.Upgrade, operation.Add,
+			operation.DeployAndStart, operation.Restart, operation.Reload, operation.StartAlone, operation.Weigh,
+			operation.Watch:
+		default:
+			return i18n.Errorf("step %d: %s cannot be part of a rollout", k+1, operation.Name(step.Op))
+		}
+		if slices.ContainsFunc(step.After, func(n int) bool { return n < 1 || n > k }) {
+			return i18n.Errorf("step %d: it can only wait for earlier steps", k+1)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,113 @@
+package rollout
+
+import (
+	"errors"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/barrier"
+	"github.com/roboconf/workbench/runtime/manager/codec"
+	"github.com/roboconf/workbench/runtime/operation"
+)
+
+// Coders code the values that the store also has outside of rollouts.
+type Coders struct {
+	Steps  func(*[]operation.RolloutStep)
+	Weigh  func(*operation.Weigh)
+	Order  func(*operation.Order)
+	Checks func(*[]barrier.Check)
+	Former func(*Former)
+}
+
+// Code writes or reads the state, in any format of the store.
+func (s *State) Code(c *codec.Coder, with Coders) {
+	st := &s.status
+	if codec.Number(c, &st.ID); st.ID == 0 {
+		return
+	}
+	for _, n := range []*int{&st.Release, &st.Begun, &st.Done, &st.Steps, &st.Upgraded, &st.Upgrades, &s.next, &s.accepted} {
+		codec.Number(c, n)
+	}
+	c.Text((*string)(&st.State))
+	c.Sentence(&st.ReasonText)
+	c.Text(&s.corr)
+	s.codeRefusals(c)
+	c.Time(&st.Began)
+	c.Time(&st.Ended)
+	c.Time(&s.until)
+	c.Flags(&st.Failed, &st.Refused, &st.Back, &s.orBack)
+	with.Steps(&s.steps)
+	codec.Table(c, &s.targets, c.Text)
+	codec.List(c, &s.open, func(o *openStep) { o.code(c, with) })
+	if c.Format >= 13 {
+		with.Checks(&s.others.checks)
+		c.Time(&s.others.until)
+	}
+	if c.Format >= 7 {
+		c.Sentence(&st.StageText)
+		c.Sentence(&st.NoReturnText)
+		c.Time(&st.Until)
+		codec.List(c, &s.weights, with.Weigh)
+		if codec.Optional(c, &s.order, with.Order); s.order != nil {
+			with.Former(&s.former)
+		}
+	}
+	if c.Format >= 15 {
+		c.Word((*string)(&st.Cause.Kind))
+		c.Text(&st.Cause.Path)
+		c.Word(&st.Cause.Operation)
+		c.Sentence(&st.Cause.Detail)
+	}
+	if c.Reading {
+		*st = st.Completed()
+	}
+}
+
+func (s *State) codeRefusals(c *codec.Coder) {
+	if c.Format >= 15 {
+		codec.List(c, &s.refusals, c.Sentence)
+		return
+	}
+	all := i18n.Join("\n", s.refusals...)
+	if c.Sentence(&all); c.Reading && all != "" {
+		s.refusals = []i18n.Text{all}
+	}
+}
+
+func (o *openStep) code(c *codec.Coder, with Coders) {
+	codec.Number(c, &o.number)
+	codec.Number(c, &o.tries)
+	c.Text(&o.path)
+	c.Sentence(&o.failure.text)
+	c.Texts(&o.serving)
+	c.Texts(&o.repaired)
+	c.Texts(&o.importers)
+	with.Checks(&o.checks)
+	c.Time(&o.earlier)
+	c.Flags(&o.confirming, &o.failed, &o.forced)
+	if c.Format >= 7 {
+		codec.Number(c, &o.passed)
+	}
+	if c.Format >= 15 {
+		c.Flags(&o.failure.interrupted)
+	} else if c.Reading {
+		o.failure = olderFailure(o.failure.text)
+	}
+}
+
+// Validate checks the invariants of a state that was read. usesFormer says that an instance has the former model.
+func (s *State) Validate(usesFormer bool) error {
+	if s.accepted < 0 || s.accepted > s.next || s.next > len(s.steps) {
+		return errors.New("its rollout is beyond its steps")
+	}
+	if s.former.Graph == nil && (s.order != nil || usesFormer) {
+		return errors.New("its rollout lacks the former graph")
+	}
+	last := 0
+	for _, o := range s.open {
+		if o.number <= last || o.number > s.next {
+			return errors.New("its rollout waits for a step that has not begun")
+		}
+		last = o.number
+	}
+	return CheckSteps(s.steps)
+}

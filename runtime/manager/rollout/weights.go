@@ -1,0 +1,97 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	spec "github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/operation"
+)
+
+// matches reports whether a subject with an age has an instance after its next start.
+func (s *State) matches(g *model.Graph, subject spec.Subject, component string, pinned bool) bool {
+	return s.Age(component, pinned) == subject.Age && spec.Is(g, component, subject.Type)
+}
+
+func (r *Run) selects(subject spec.Subject, i int32) bool {
+	n := r.At(i)
+	return n.Path != "" && r.matches(r.Graph(), subject, n.Component, n.Pinned)
+}
+
+func (r *Run) selected(subject spec.Subject) (list []int32) {
+	for i := range r.Slots() {
+		if r.selects(subject, i) {
+			list = append(list, i)
+		}
+	}
+	return list
+}
+
+// Weight returns the weight that an instance should publish; nil for its own.
+func (s *State) Weight(g *model.Graph, component string, pinned bool, present *int) *int {
+	for _, w := range slices.Backward(s.weights) {
+		switch {
+		case !s.matches(g, w.Subject, component, pinned):
+		case w.Reset:
+			return nil
+		default:
+			return &w.Weight
+		}
+	}
+	if pinned { // it keeps that of an earlier rollout
+		return present
+	}
+	return nil
+}
+
+// weigh begins a Weigh.
+func (r *Run) weigh(op operation.Weigh) error {
+	list := r.selected(op.Subject)
+	for _, i := range list {
+		if r.HostOf(i).Older {
+			return i18n.Errorf("set the weight of %s: its agent is of an earlier release", r.At(i).Path)
+		}
+	}
+	r.weights = append(slices.Clip(r.weights), op)
+	for _, i := range list {
+		r.SendWeight(i)
+	}
+	return nil
+}
+
+func isWeight(b message.Body) bool {
+	_, is := b.(*message.InstanceWeight)
+	return is
+}
+
+var getsWeight = map[spec.Age]i18n.Text{
+	spec.AnyAge: "%s gets its weight",
+	spec.Old:    "old %s gets its weight",
+	spec.New:    "new %s gets its weight",
+}
+
+// progressOfWeigh waits until the reachable instances have published their weights, and their importers applied them.
+func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
+	if !o.confirming && r.Awaits(isWeight) {
+		return waits(i18n.Textf(getsWeight[op.Subject.Age], op.Subject.Type), model.DefaultDrain)
+	}
+	exporters := r.selected(op.Subject)
+	var components []string
+	var tops []int32 // one for each component, because the others have the same importers
+	for _, i := range exporters {
+		if n := r.At(i); n.started() && !slices.Contains(components, n.Component) {
+			components, tops = append(components, n.Component), append(tops, i)
+		}
+	}
+	if !o.confirming && !r.hasBarrier() {
+		o.checks = r.DryRuns.AskImporters(tops)
+	}
+	checks, awaited := r.AwaitImporters(exporters, tops, o.checks)
+	o.confirming, o.checks = true, checks
+	if awaited != "" {
+		return r.waitsForImporter(o, i18n.Textf("%s applies the weights of %s", awaited, op.Subject.Type))
+	}
+	return r.resultOfUpdates(o)
+}

@@ -1,0 +1,110 @@
+package manager
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	spec "github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// This file gives agents the former model and the weights that a rollout wants.
+
+// weightsProtocol is the first message.Protocol with weights and queries of probes.
+const weightsProtocol = 3
+
+// endFormerModel sends the present model to an agent that has the former one.
+func (m *Manager) endFormerModel(a *app, k int32) {
+	if h := &a.hosts[k]; h.former {
+		if h.former = false; h.model != "" {
+			m.sendModel(a, k, true)
+		}
+	}
+}
+
+// nextAge returns the age that an instance has after its next start.
+func (a *app) nextAge(i int32) spec.Age {
+	return a.rollout.Age(a.nodes[i].decl.Component, a.nodes[i].pinned)
+}
+
+// age returns the age of what an instance runs now.
+func (a *app) age(i int32) spec.Age {
+	age := a.nextAge(i)
+	if n := &a.nodes[i]; age == spec.New && n.restarting &&
+		(n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping) {
+		if _, need := a.upgradeOf(i); need != message.UpToDate {
+			return spec.Old
+		}
+	}
+	return age
+}
+
+// findFormer is find for the former model.
+func (a *app) findFormer(path string) *model.Instance {
+	decl, was := a.find(path), a.rollout.Former().Decls[path]
+	if decl == nil || was == nil {
+		return decl
+	}
+	same := *decl
+	same.Overrides, same.Data = was.Overrides, was.Data
+	return &same
+}
+
+// formerTree returns a tree for an agent with the former values.
+func (a *app) formerTree(path string, now *model.Instance) *model.Instance {
+	was, same := a.findFormer(path), *now
+	same.Overrides, same.Data, same.Children = was.Overrides, was.Data, nil
+	for _, child := range now.Children {
+		same.Children = append(same.Children, a.formerTree(path+"/"+child.Name, child))
+	}
+	return &same
+}
+
+// completePinned is complete for a pinned instance. A deployed one ignores the files.
+func (a *app) completePinned(i int32, full *message.InstanceRequest) {
+	n, f := &a.nodes[i], a.rollout.Former()
+	if c := f.Graph.Component(n.decl.Component); c != nil && !a.rollout.Returning() {
+		full.Files = inherited(f.Graph, f.Recipes, c)
+		full.Version = (&Versions{graph: f.Graph, recipes: f.Recipes}).Of(n.path, a.findFormer)
+	}
+}
+
+// prepareStart sends an agent what it must have before a request that may deploy or start an instance: its weight, and
+// for a pinned one the former model. An agent has one model, so the latter needs a machine without new instances.
+func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest, corr string) {
+	i, ok := a.paths[request.Path]
+	if !ok || request.Status != lifecycle.DeployedStarted || request.DryRun {
+		return
+	}
+	n, h, r := &a.nodes[i], &a.hosts[k], &a.rollout
+	if (n.weight != nil || a.wantedWeight(i) != nil) && h.protocol >= weightsProtocol {
+		m.askAhead(a, k, a.takeWeight(i), "", waiter{})
+	}
+	former := r.Former()
+	if !n.pinned || h.former || corr == r.Correlation() || r.Returning() || former.Graph == a.graph && len(former.Decls) == 0 {
+		return
+	}
+	isNew := func(d int32) bool {
+		return a.nextAge(d) == spec.New || former.Graph.Component(a.nodes[d].decl.Component) == nil
+	}
+	if !slices.ContainsFunc(a.scope(k), isNew) {
+		h.former = true
+		m.sendModel(a, k, true)
+	}
+}
+
+// wantedWeight returns the weight that an instance should publish; nil for its own.
+func (a *app) wantedWeight(i int32) *int {
+	n := &a.nodes[i]
+	return a.rollout.Weight(a.graph, n.decl.Component, n.pinned, n.weight)
+}
+
+// takeWeight records the wanted weight of an instance, and returns the message for its agent.
+func (a *app) takeWeight(i int32) *message.InstanceWeight {
+	n := &a.nodes[i]
+	if n.weight = a.wantedWeight(i); n.weight == nil {
+		return &message.InstanceWeight{Path: n.path, Reset: true}
+	}
+	return &message.InstanceWeight{Path: n.path, Weight: *n.weight}
+}

@@ -1,0 +1,277 @@
+package manager
+
+import (
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/measure"
+	spec "github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/barrier"
+	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/rollout"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// rolloutWorld implements the interfaces of rollout.World, where their methods are described.
+type rolloutWorld struct {
+	m *Manager
+	a *app
+}
+
+func (w *rolloutWorld) Graph() *model.Graph          { return w.a.graph }
+func (w *rolloutWorld) Slots() int32                 { return int32(len(w.a.nodes)) }
+func (w *rolloutWorld) MissingExport(i int32) string { return w.a.missingExport(i) }
+func (w *rolloutWorld) InService(i int32) bool       { return w.a.inService(i) }
+func (w *rolloutWorld) KeepsExports(i int32) bool    { return w.a.keepsExports(i) }
+func (w *rolloutWorld) Pending(i int32) bool         { return w.a.isPending(i) }
+func (w *rolloutWorld) MeantToRun(i int32) bool      { return w.a.meantToRun(i) }
+func (w *rolloutWorld) Restarted(top int32) []int32  { return w.a.restarted(top) }
+func (w *rolloutWorld) Busy() bool                   { return w.a.busy() }
+func (w *rolloutWorld) HasAnswered(i int32) bool     { return w.a.hasAnswered(w.a.nodes[i].host) }
+func (w *rolloutWorld) UndoesDrain() bool            { return w.a.undoesDrain() }
+func (w *rolloutWorld) StartAgain(i int32)           { w.m.want(w.a, i, lifecycle.DeployedStarted) }
+func (w *rolloutWorld) Touch()                       { w.m.touch(w.a) }
+func (w *rolloutWorld) MarkDirty()                   { w.m.dirty = true }
+
+func (w *rolloutWorld) Subtree(path string, software bool) []int32 {
+	return w.a.subtree(path, software)
+}
+
+func (w *rolloutWorld) Find(path string) (int32, bool) {
+	i, found := w.a.paths[path]
+	return i, found
+}
+
+func (w *rolloutWorld) At(i int32) rollout.Instance {
+	n := &w.a.nodes[i]
+	if !n.used {
+		return rollout.Instance{}
+	}
+	return rollout.Instance{
+		Path: n.path, Component: n.decl.Component, Failure: n.failure, Host: n.host, State: n.state,
+		Machine: n.machine, Reachable: w.a.reachable(n.host), Pinned: n.pinned, HasTurn: n.turn != nil,
+	}
+}
+
+func (w *rolloutWorld) HostOf(i int32) rollout.Host {
+	k, h := w.a.nodes[i].host, w.a.hostOf(i)
+	n := &w.a.nodes[h.node]
+	return rollout.Host{
+		Path:        n.path,
+		Ready:       w.m.ready(w.a, k),
+		Silent:      n.state == lifecycle.Problem || w.a.unheard(k),
+		Draining:    h.drain != nil && h.drain.phase < stopping,
+		SetupFailed: h.setupFailed(),
+		Undeployed:  !n.shouldRun() && (n.state == lifecycle.NotDeployed || n.state == lifecycle.Undeploying),
+		Older:       h.model != "" && h.protocol < weightsProtocol,
+	}
+}
+
+func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool)) {
+	a, requests := w.a, w.a.lastRequests()
+	var visit func(list []int32, ending bool)
+	visit = func(list []int32, ending bool) {
+		for _, i := range list {
+			n := &a.nodes[i]
+			r, open := requests[n.path]
+			starts := open && r.state == lifecycle.DeployedStarted
+			ends := ending && !n.machine || open && !starts || n.restarting && open && !a.keepsExports(i) || a.descends(n.path)
+			serves := n.state == lifecycle.DeployedStarted && !ends && a.reachable(n.host) && (n.weight == nil || *n.weight > 0)
+			runs := starts || running(n.state) || n.state == lifecycle.Stopping ||
+				n.state != lifecycle.NotDeployed && (n.machine || failedAt(n.failure, lifecycle.Stop))
+			count(i, a.age(i), serves, runs)
+			visit(n.children, ends)
+		}
+	}
+	visit(a.roots, false)
+}
+
+func (w *rolloutWorld) Outdated(i int32) bool {
+	_, need := w.a.upgradeOf(i)
+	return need != message.UpToDate
+}
+
+func (w *rolloutWorld) Requested(i int32) bool {
+	_, open := w.a.requested(i)
+	return open
+}
+
+func (w *rolloutWorld) Unheard() (int32, bool) {
+	for k := range int32(len(w.a.hosts)) {
+		if w.a.reachable(k) && w.a.unheard(k) {
+			return w.a.hosts[k].node, true
+		}
+	}
+	return 0, false
+}
+
+func (w *rolloutWorld) Awaits(matches func(message.Body) bool) bool {
+	for _, r := range w.a.asked { // the result does not depend on the order
+		if matches(r.body) && w.a.reachable(r.host) {
+			return true
+		}
+	}
+	for k := range int32(len(w.a.hosts)) {
+		if slices.ContainsFunc(w.a.hosts[k].waiting, func(q waiting) bool { return matches(q.body) }) && w.a.reachable(k) {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *rolloutWorld) Importers(top int32) (paths []string) {
+	for _, imp := range w.m.importers(w.a, top) {
+		if imp.app == w.a {
+			paths = append(paths, w.a.nodes[imp.node].path)
+		}
+	}
+	return paths
+}
+
+func (w *rolloutWorld) importersOf(tops []int32) (list []appNode) {
+	for _, top := range tops {
+		list = append(list, w.m.importers(w.a, top)...)
+	}
+	return list
+}
+
+func (w *rolloutWorld) AwaitImporters(exporters, tops []int32, open []check) ([]check, string) {
+	return w.m.awaitImporters(w.a, exporters, func() []appNode { return w.importersOf(tops) }, open)
+}
+
+func (w *rolloutWorld) Unanswered(checks []check) []string { return w.m.unansweredOf(checks) }
+func (w *rolloutWorld) FailedUpdate(checks []check) i18n.Text {
+	return w.m.failedUpdate(checks)
+}
+
+func (w *rolloutWorld) Restarts(checks []check) bool {
+	return w.m.appsWith(func(a *app) bool { return a.turns }) != nil && w.m.restarts(checks)
+}
+
+func (w *rolloutWorld) RestartingExporter(list []int32) string {
+	m, a := w.m, w.a
+	if !m.settings.since(formatLookahead) || !a.turns {
+		return ""
+	}
+	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
+	for i := range w.Slots() {
+		if n := &a.nodes[i]; n.turn != nil && a.reachable(n.host) && slices.ContainsFunc(m.importers(a, i), listed) {
+			return n.path
+		}
+	}
+	return ""
+}
+
+func (w *rolloutWorld) Settle() barrier.Result {
+	if w.a.auto.rules.Push.Running { // a repair may be what it waits for
+		w.ReleaseRules()
+	}
+	return w.m.askAll(w.a)
+}
+
+func (w *rolloutWorld) Operate(op Op) []error {
+	alone, is := op.(StartAlone)
+	if !is {
+		return w.m.operate(Do{ID: w.a.rollout.Correlation(), App: w.a.name, Op: op})
+	}
+	if i, ok := w.Find(alone.Path); ok {
+		return one(w.m.wantStarted(w.a, i))
+	}
+	return nil
+}
+
+func (w *rolloutWorld) ChangeRecipes(op SetRecipes, all bool) ([]check, []error) {
+	former := w.a.recipes
+	if all {
+		former = nil
+	}
+	if errs := w.Operate(op); len(errs) > 0 {
+		return nil, errs
+	}
+	return w.m.fetchAhead(w.a, former), nil
+}
+
+func (w *rolloutWorld) Associate(component, target string) {
+	_ = w.m.associate(w.a, Associate{Element: "@" + component, Target: target}) // the component may come later
+}
+
+func (w *rolloutWorld) SetPinned(i int32, pinned bool) {
+	w.a.nodes[i].pinned = pinned
+	if !pinned {
+		w.m.endFormerModel(w.a, w.a.nodes[i].host)
+	}
+}
+
+// SendWeight skips an agent without a model, which gets the weight with the request to start.
+func (w *rolloutWorld) SendWeight(i int32) {
+	w.Touch()
+	if body, h := w.a.takeWeight(i), w.a.hostOf(i); h.model != "" && h.protocol >= weightsProtocol {
+		w.m.send(w.a, w.a.nodes[i].host, body, "")
+	}
+}
+
+func (w *rolloutWorld) ResetWeights() {
+	for _, i := range w.a.breadth(w.a.roots) {
+		if w.a.nodes[i].weight != nil {
+			w.SendWeight(i)
+		}
+	}
+}
+
+func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted func(int32) bool) (checks []check) {
+	a := w.a
+	raises := func(k measure.Check) bool { return !k.Gauge && k.Event == event }
+	for _, c := range a.graph.Components() {
+		if f := Probes(a.auto.scripts, c.Name); f == nil || !slices.ContainsFunc(f.Checks(), raises) {
+			continue
+		}
+		for _, path := range a.allOf(c.Name) {
+			i := a.paths[path]
+			if a.started(path) && a.reachable(a.nodes[i].host) && a.hostOf(i).protocol >= weightsProtocol && wanted(i) {
+				query := &message.ProbeQuery{Path: path, Event: event, Within: within}
+				checks = append(checks, w.m.askAhead(a, a.nodes[i].host, query, "", waiter{}))
+			}
+		}
+	}
+	return checks
+}
+
+func (w *rolloutWorld) RevokeStops() {
+	for k := range int32(len(w.a.hosts)) {
+		if w.a.drainsForRollout(k) {
+			w.m.revokeStop(w.a, k)
+		}
+	}
+}
+
+func (w *rolloutWorld) StateChanged(s RolloutStatus) {
+	w.m.do(RolloutChanged{App: w.a.name, ID: w.a.rollout.Correlation(), Rollout: s})
+}
+
+func (w *rolloutWorld) StepAccepted(op Op) {
+	w.m.do(Requested{ID: w.a.rollout.Correlation(), App: w.a.name, Op: op})
+}
+
+func (w *rolloutWorld) HoldRules() bool {
+	if len(w.a.auto.scripts) == 0 {
+		return false
+	}
+	w.a.auto.rules.Push.Begin(w.m.now)
+	return true
+}
+
+func (w *rolloutWorld) ReleaseRules() {
+	w.a.auto.rules.Push.End(w.m.now)
+	w.m.rewake = true
+}
+
+func (w *rolloutWorld) SetStallTimer(after time.Duration) {
+	w.m.do(fsm.Wait{Timer: timerStall + w.a.name, After: after})
+}
+
+func (w *rolloutWorld) SetGateTimer(after time.Duration) {
+	w.m.do(fsm.Wait{Timer: timerGate + w.a.name, After: after})
+}
