@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/message"
 	checks "github.com/roboconf/workbench/runtime/probe"
 	"github.com/roboconf/workbench/simulator/property"
@@ -128,7 +128,7 @@ func (w *World) watch(l *demand) {
 
 // Probes returns the probe file of a component (PRB-1); nil if it has none.
 func Probes(scripts []model.Script, component string) *probe.File {
-	return manager.Probes(scripts, component)
+	return automation.Probes(scripts, component)
 }
 
 // Checks returns the valid checks of a component.

@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/message"
@@ -50,7 +51,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		protocol  int
 	}
 	needs := map[key]string{}
-	language, readers := newLanguage(c.from.App), manager.ValueReaders(c.from.App.Scripts)
+	language, readers := newLanguage(c.from.App), automation.ValueReaders(c.from.App.Scripts)
 	var undrained []string
 	for path, i := range model.Walk(c.from.App.Instances) {
 		at := machineAt[model.Parent(path)]
@@ -117,7 +118,7 @@ func stageFeature(c *Plan, component string, protocol int) string {
 	case protocol > 2:
 	case has(plan.Weigh) && rollout.Weighted(app.Graph, app.Graph.Component(component)):
 		return "the weights of a rollout"
-	case has(plan.Watch) && manager.Probes(app.Scripts, component) != nil:
+	case has(plan.Watch) && automation.Probes(app.Scripts, component) != nil:
 		return "the gates of a rollout"
 	}
 	return ""

@@ -3,7 +3,6 @@ package manager
 import (
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -112,64 +111,3 @@ func JournalEvent(ev fsm.Event, effects []fsm.Effect) fsm.Event {
 	}
 	return ev
 }
-
-// CheckFile is the kind of an Outside that writes nothing, but fails if commands may not write its file.
-const CheckFile = "check-file"
-
-// Effects and events of commands and rules.
-type (
-	// RuleRan is an effect: a rule reacted to an event. Its commands follow, unless it only observes.
-	RuleRan struct {
-		ID, App, Rule, Event, Instance string
-		Observed                       bool
-		Cause                          i18n.Text // Event for users; a sentence for a rule that scales
-	}
-	// Alarm is an effect: a rule, a job or a probe does not do its work, and a user should look at it. It comes once
-	// for each cause.
-	Alarm struct {
-		App  string
-		Text i18n.Text
-
-		instance  string // that it is about; "" for none
-		eventless bool   // it raises no rule.Alarm, because that could cause it again
-		unsent    bool   // no channel gets it, for the same reason
-	}
-	// CommandBegan is an effect: it is the turn of a command of a user, a rule or a job, and its first instruction
-	// follows.
-	CommandBegan struct {
-		ID, App, Command string
-		Origin           Origin
-		By               string // the rule, the job or the user
-	}
-	// CommandEnded is an effect: a command has ended (AU-65).
-	CommandEnded struct {
-		ID, App, Command string
-		Origin           Origin
-		By               string // the rule, the job, the calling command or the user
-		Started          time.Time
-		Took             time.Duration
-		Error            i18n.Text // "" if it succeeded
-		Cancelled        bool      // a user has ended it
-		Skipped          bool      // it did not begin, for the reason in Error
-		Lines            []Outcome
-	}
-	// Requested is an effect: a command requested an operation, which was accepted.
-	Requested struct {
-		ID, App string
-		Op      Op
-	}
-	// Outside is an effect: execute an instruction that sends a message or writes a file, then report OutsideDone. Again
-	// means that an earlier process may have done it already.
-	Outside struct {
-		ID, App, Kind string // of the instruction: email, webhook, write, append; or CheckFile, TestAlarm
-		To            []string
-		Text, File    string
-		Again         bool
-	}
-	// OutsideDone is an event: the result of an Outside or of a Notify.
-	OutsideDone struct {
-		App, ID string
-		Error   i18n.Text
-		Partial bool // some recipients got the message in spite of the error
-	}
-)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/manager/rollout"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -32,7 +33,7 @@ type app struct {
 	descents   []descent               // ordered stops in progress, oldest first
 	parts      map[string]*model.Graph // the part of the graph that an agent needs, by component of its machine; replaced, never changed
 
-	auto     automation
+	auto     automation.State
 	rollout  rollout.State
 	inPlace  bool // see Rollout
 	confirms bool // see Manager.confirms
@@ -85,10 +86,8 @@ type node struct {
 	pinned bool // it keeps the former version until its turn in the rollout
 	weight *int // see Status; never changed
 
-	samples []sample // by check; replaced, never changed
-	// raised has the last time of each event of its probes that has not ended. It is replaced, never changed.
-	raised map[string]time.Time
-	goal   lifecycle.State // the state that was requested last, to which a repair returns
+	readings automation.Readings
+	goal     lifecycle.State // the state that was requested last, to which a repair returns
 }
 
 // host is the state of a machine.
@@ -145,7 +144,7 @@ func newApp(name string, t *model.Application) *app {
 	return &app{
 		name: name, descriptor: t.Descriptor, graph: t.Graph, template: TemplateID{t.Descriptor.Name, t.Descriptor.Version},
 		nodes: make([]node, 0, n), paths: make(map[string]int32, n), bindings: map[string][]string{}, asked: map[string]asked{}, version: 1,
-		auto: automation{scripts: t.Scripts}, inPlace: t.Rollout,
+		auto: automation.New(t.Scripts), inPlace: t.Rollout,
 	}
 }
 
@@ -155,7 +154,7 @@ func (a *app) clone() *app {
 	c.paths, c.bindings = maps.Clone(a.paths), maps.Clone(a.bindings)
 	c.asked, c.descents = maps.Clone(a.asked), slices.Clone(a.descents)
 	c.successes = maps.Clone(a.successes)
-	c.auto, c.rollout, c.versions = a.auto.clone(), a.rollout.Clone(), nil
+	c.auto, c.rollout, c.versions = a.auto.Clone(), a.rollout.Clone(), nil
 	c.hosts, c.askedByHost = slices.Clone(a.hosts), nil
 	for i := range c.hosts {
 		c.hosts[i].waiting = slices.Clone(a.hosts[i].waiting)
@@ -212,7 +211,7 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 	if parent >= 0 {
 		p := &a.nodes[parent]
 		n.path, n.depth, n.host = p.path+n.path, p.depth+1, p.host
-		if slices.Contains(a.auto.dead, a.nodes[a.hosts[p.host].node].path) { // only a repair can start it
+		if a.auto.Dead(a.nodes[a.hosts[p.host].node].path) { // only a repair can start it
 			n.goal = p.goal
 		}
 	}

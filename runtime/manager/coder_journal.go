@@ -244,7 +244,7 @@ func (c *coder) app(a *app) {
 		})
 	}
 	if c.Format >= 3 {
-		c.automation(&a.auto)
+		a.auto.Code(c.Coder)
 	}
 	if c.Format >= 6 {
 		c.Flags(&a.inPlace, &a.confirms, &a.turns)
@@ -296,8 +296,7 @@ func (c *coder) node(n *node) {
 		codec.Optional(c.Coder, &n.weight, func(w *int) { codec.Number(c.Coder, w) })
 	}
 	if c.Format >= 8 {
-		codec.List(c.Coder, &n.samples, c.sample)
-		codec.Table(c.Coder, &n.raised, c.Time)
+		n.readings.Code(c.Coder)
 		c.state(&n.goal)
 	} else {
 		n.goal = n.assumedGoal()

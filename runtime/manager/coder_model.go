@@ -5,6 +5,7 @@ import (
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -177,7 +178,7 @@ func (c *coder) application(p **model.Application) {
 		c.graph(&t.Graph)
 		c.branches(&t.Instances, 0)
 		if c.Format >= 3 {
-			c.scripts(&t.Scripts)
+			automation.CodeScripts(c.Coder, &t.Scripts)
 		}
 		if c.Format >= 6 {
 			c.Flags(&t.Rollout)

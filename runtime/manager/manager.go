@@ -82,10 +82,8 @@ type Manager struct {
 	cause *message.Envelope // the message that is being handled
 	// onlyImports means that the message reports only other imports, answered that it answers a question of the manager.
 	onlyImports, answered bool
-	// rewake means that the timer for rules and commands may have to change, proceeding that commands are being executed,
-	// resuming that this process continues them after a restart.
-	rewake, proceeding, resuming bool
-	woken                        time.Time // when that timer fires; zero while it does not run
+	rewake                bool      // the timer for rules and commands may have to change
+	woken                 time.Time // when that timer fires; zero while it does not run
 }
 
 // memory is the state that the journal keeps. Only steps that save change it, so replaying these steps gives the same
@@ -217,7 +215,9 @@ func (m *Manager) take(ev fsm.Event) {
 		m.restored(ev)
 	case OutsideDone:
 		m.dirty = true
-		m.outsideDone(ev)
+		if a := m.apps[ev.App]; a != nil {
+			m.engine(a).OutsideDone(ev)
+		}
 	default:
 		m.takeMachine(ev)
 	}
@@ -439,16 +439,8 @@ func (m *Manager) operateRare(a *app, op Op) []error {
 		return m.setGraph(a, op.Graph)
 	case SetRecipes:
 		return one(m.setRecipes(a, op.Recipes))
-	case SetScripts:
-		return one(m.changeScripts(a, op.Scripts))
-	case RunCommand:
-		return one(m.startCommand(a, op))
-	case Raise:
-		return one(m.raiseByHand(a, op))
-	case SetJob:
-		return one(m.setJob(a, op))
-	case SetRule:
-		return one(m.steer(a, op))
+	case SetScripts, RunCommand, Raise, SetJob, SetRule:
+		return one(m.automate(a, op))
 	case Describe:
 		m.describe(a, op.Description)
 	case Upgrade:

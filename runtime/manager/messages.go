@@ -42,7 +42,7 @@ func (m *Manager) delivered(e *message.Envelope) {
 	case *message.AgentGoodbye:
 		m.once(e.ID, func() { m.goodbye(a, a.nodes[i].host, b.Reason) })
 	case *message.ProbeReport:
-		m.reported(a, i, b, e.Time)
+		m.engine(a).Reported(i, b, e.Time)
 	case *message.ProbeEvent:
 		m.once(e.ID, func() { m.do(Probed{App: a.name, Machine: e.From.Scope, ProbeEvent: b, At: e.Time}) })
 	default:

@@ -6,6 +6,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 )
 
 const raisedWithValue i18n.Text = "%s raised %s with the value %s"
@@ -13,7 +14,7 @@ const raisedWithValue i18n.Text = "%s raised %s with the value %s"
 // valueWords returns the format for an instance, its event and the value; "" if the value only says yes or no.
 func valueWords(scripts []model.Script, component, event string) i18n.Text {
 	var checks []measure.Check
-	if f := Probes(scripts, component); f != nil {
+	if f := automation.Probes(scripts, component); f != nil {
 		checks = slices.DeleteFunc(f.Checks(), func(c measure.Check) bool { return c.Gauge || c.Event != event })
 	}
 	if len(checks) == 1 {

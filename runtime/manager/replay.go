@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 	"github.com/roboconf/workbench/runtime/message"
@@ -93,7 +94,7 @@ func (m *Manager) replay(a *app, k int32) {
 	for _, i := range list {
 		n := &a.nodes[i]
 		lost = lost || n.state != lifecycle.NotDeployed
-		n.failure, n.dying, n.samples, n.raised = nil, n.dying || n.removing, nil, nil
+		n.failure, n.dying, n.readings = nil, n.dying || n.removing, automation.Readings{}
 	}
 	a.loseDatabases(a.nodes[h.node].path, false)
 	m.clear(a, list, "its machine came back with an empty disk")
@@ -230,9 +231,4 @@ func (m *Manager) explainSilence(a *app, k int32, text string) {
 // unplaced reports whether the engine last said that it does not run a machine.
 func (n *node) unplaced() bool {
 	return n.state == lifecycle.Problem && n.failure != nil && strings.HasPrefix(n.failure.Message, engineSays)
-}
-
-func (w world) EngineRestarts(path string) bool {
-	i, there := w.a.paths[path]
-	return there && w.m.settings.restarts && w.a.nodes[w.a.hostOf(i).node].state == lifecycle.Problem
 }

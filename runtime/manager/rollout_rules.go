@@ -1,16 +1,13 @@
 package manager
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/model"
-	spec "github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
-// RolloutHolds implements reaction.World.
+// RolloutHolds implements automation.Rollout, as all methods of this file do.
 func (w world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 	if effect != reaction.Repaired {
 		instance = ""
@@ -18,37 +15,27 @@ func (w world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 	return w.m.rolling(w.a).HoldsRule(effect == reaction.Shrinks, instance)
 }
 
-// standingInvariants returns the invariants that also hold between rollouts: those without ages and percentages.
-func standingInvariants(list []model.Script) []spec.Line {
-	return slices.DeleteFunc(spec.Of(list), func(l spec.Line) bool {
-		return !l.Kind.Invariant() || l.Aged() || l.Amount.Percent
-	})
-}
-
-// keepsInvariants refuses an operation of a rule that would make an invariant worse.
-func (m *Manager) keepsInvariants(a *app, r *run, op Op) error {
-	name, instance := reaction.Split(r.key)
-	of := a.auto.files().rule(name)
+// Permits refuses an operation of a rule that would make an invariant worse.
+func (w world) Permits(op Op, of *reaction.Rule, instance string) error {
+	m, a := w.m, w.a
 	if _, undeploys := op.(UndeployAll); undeploys && of != nil && !of.Urgent && a.rollout.Ordered() {
 		return i18n.Errorf("a rollout is in progress, and the rule would not deploy it again")
-	}
-	if r.origin != FromRule {
-		return nil
 	}
 	if of == nil || of.Effect != reaction.Repaired {
 		instance = ""
 	}
-	return m.rolling(a).CensusForRule(a.auto.files().invariants, instance).Try(op)
+	return m.rolling(a).CensusForRule(a.auto.Invariants(), instance).Try(op)
 }
 
-// gateEvent aborts the rollout for an event that the open gate watches.
-func (m *Manager) gateEvent(a *app, e reaction.Occurrence) {
+// Occurred aborts the rollout for an event that the open gate watches.
+func (w world) Occurred(e reaction.Occurrence) {
+	m, a := w.m, w.a
 	if !a.rollout.Open() || !m.rolling(a).Watches(e.Event, e.Instance) {
 		return
 	}
 	format := raisedWithValue
 	if m.settings.since(formatBrakes) {
-		format = valueWords(a.auto.scripts, a.find(e.Instance).Component, e.Event)
+		format = valueWords(a.auto.Scripts(), a.find(e.Instance).Component, e.Event)
 	}
 	text := i18n.Textf("%s raised %s", e.Instance, e.Event)
 	if e.Value != "" && format != "" {
@@ -58,4 +45,18 @@ func (m *Manager) gateEvent(a *app, e reaction.Occurrence) {
 	}
 	m.dirty = true
 	m.rolling(a).Raised(e.Instance, text)
+}
+
+func (w world) Keeps(path string) i18n.Text {
+	return i18n.FromError(w.m.rolling(w.a).CensusForRule(w.a.auto.Invariants(), "").Try(Remove{Path: path}))
+}
+
+func (w world) Room(original string, copies int) (room int, invariant i18n.Text) {
+	c := w.m.rolling(w.a).CensusForRule(w.a.auto.Invariants(), "")
+	for ; room < copies; room++ {
+		if err := c.Try(Replicate{Path: original}); err != nil {
+			return room, i18n.FromError(err)
+		}
+	}
+	return room, ""
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/runtime/manager/automation"
+
 	spec "github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -166,8 +168,8 @@ func (w *rolloutWorld) RestartingExporter(list []int32) string {
 }
 
 func (w *rolloutWorld) Settle() barrier.Result {
-	if w.a.auto.rules.Push.Running { // a repair may be what it waits for
-		w.ReleaseRules()
+	if w.a.auto.EndPush(w.m.now) { // a repair may be what it waits for
+		w.m.rewake = true
 	}
 	return w.m.askAll(w.a)
 }
@@ -225,7 +227,7 @@ func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted fu
 	a := w.a
 	raises := func(k measure.Check) bool { return !k.Gauge && k.Event == event }
 	for _, c := range a.graph.Components() {
-		if f := Probes(a.auto.scripts, c.Name); f == nil || !slices.ContainsFunc(f.Checks(), raises) {
+		if f := automation.Probes(a.auto.Scripts(), c.Name); f == nil || !slices.ContainsFunc(f.Checks(), raises) {
 			continue
 		}
 		for _, path := range a.allOf(c.Name) {
@@ -256,15 +258,15 @@ func (w *rolloutWorld) StepAccepted(op Op) {
 }
 
 func (w *rolloutWorld) HoldRules() bool {
-	if len(w.a.auto.scripts) == 0 {
+	if len(w.a.auto.Scripts()) == 0 {
 		return false
 	}
-	w.a.auto.rules.Push.Begin(w.m.now)
+	w.a.auto.BeginPush(w.m.now)
 	return true
 }
 
 func (w *rolloutWorld) ReleaseRules() {
-	w.a.auto.rules.Push.End(w.m.now)
+	w.a.auto.EndPush(w.m.now)
 	w.m.rewake = true
 }
 

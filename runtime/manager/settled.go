@@ -75,7 +75,7 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 		f.Updating, f.Lacks = m.confirms(a) && !m.barrier.Current(agent), m.barrier.Lacks(agent)
 	case n.state != lifecycle.DeployedStarted:
 		f.Image = n.failure != nil && a.graph.Policy(n.decl.Component).Image
-		f.Expected = earlier && a.aboutToStart(i) || slices.ContainsFunc(a.auto.runs, a.awaited)
+		f.Expected = earlier && a.aboutToStart(i) || a.auto.Busy()
 	}
 	return f
 }
@@ -118,8 +118,8 @@ func (m *Manager) continueWaits() {
 	m.eachDrain(m.continueDrain)
 	m.rollAll()
 	if m.answered {
-		if a := m.apps[m.cause.From.App]; a != nil && len(a.auto.scripts) > 0 && !m.askAll(a).Progresses() {
-			m.reconsider(a, "")
+		if a := m.apps[m.cause.From.App]; a != nil && len(a.auto.Scripts()) > 0 && !m.askAll(a).Progresses() {
+			m.engine(a).Reconsider("")
 		}
 	}
 }

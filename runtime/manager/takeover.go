@@ -86,19 +86,16 @@ func (m *Manager) noteUnknown(a *app, what string) {
 
 // holdAutomation keeps rules and jobs from acting on a model that may be out of date.
 func (m *Manager) holdAutomation(a *app) {
-	if len(a.auto.files().rules) > 0 && !a.auto.rules.Frozen {
-		a.auto.rules.Frozen = true
+	if a.auto.Freeze() {
 		m.do(TakeoverNote{a.name, "the rules are frozen until roboconf do thaw rules"})
 	}
-	if len(a.auto.files().jobs) > len(a.auto.suspended) {
-		_ = m.setJob(a, SetJob{Suspend: true}) // only a name can be wrong
+	if a.auto.HasActiveJobs() {
+		_ = m.automate(a, SetJob{Suspend: true}) // only a name can be wrong
 		m.do(TakeoverNote{a.name, "the jobs are suspended until roboconf do resume jobs"})
 	}
-	runs := a.auto.runs
-	a.auto.runs = nil
-	for _, r := range runs {
-		m.ended(a, &r, errCancelled)
-		m.do(TakeoverNote{a.name, "the command " + r.command + " ran at the time of the backup, and is not continued"})
+	for _, ended := range a.auto.DropCommands(a.name, m.now) {
+		m.do(ended)
+		m.do(TakeoverNote{a.name, "the command " + ended.Command + " ran at the time of the backup, and is not continued"})
 	}
 }
 

@@ -210,7 +210,7 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 			c.returning++ // it is between its deployment and its start
 		}
 	}
-	for _, l := range a.auto.files().lines {
+	for _, l := range a.auto.RolloutLines() {
 		if l.Kind == rollout.AtLeast && rollout.Is(a.graph, component, l.Subject.Type) {
 			c.least = max(c.least, l.Resolved(c.all).Amount.N)
 		}

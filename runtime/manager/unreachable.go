@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -97,8 +96,8 @@ func (a *app) keepsAllLost(k int32) bool {
 func (m *Manager) Undecided() bool {
 	for _, a := range m.apps { // whether there is one does not depend on the order
 		if len(a.descents) > 0 || m.drains > 0 || m.online && a.waitsLimited() || a.rollout.HasTimer(m.now) ||
-			slices.ContainsFunc(a.auto.runs, a.awaited) ||
-			!m.nextDeath(a).IsZero() {
+			a.auto.Busy() ||
+			!m.engine(a).NextDeath().IsZero() {
 			return true
 		}
 		for k := range a.hosts {
@@ -111,12 +110,6 @@ func (m *Manager) Undecided() bool {
 		}
 	}
 	return false
-}
-
-// awaited reports whether a command is that of a user, or can change instances. Others may recur for ever.
-func (a *app) awaited(r run) bool {
-	all := a.auto.files().commands
-	return r.origin == FromUser || all[r.command] == nil || command.Changes(all[r.command], all)
 }
 
 // unreachable describes the unreachable machine of an instance; nil when the machine is reachable or the instance is

@@ -319,7 +319,7 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 		found = true
 		m.rolling(a).Override("it was cancelled")
 	}
-	if op.Path == "" && m.cancelCommands(a, op.ID) {
+	if op.Path == "" && m.engine(a).Cancel(op.ID) {
 		found = true
 	}
 	for k := range a.hosts {

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
 
@@ -45,7 +46,7 @@ func (m *Manager) notify(ctx context.Context, e manager.Notify) {
 // testAlarm sends a message by each channel that is set up.
 func (m *Manager) testAlarm(ctx context.Context, e manager.Outside) error {
 	var results []error
-	for _, channel := range manager.Channels {
+	for _, channel := range automation.Channels {
 		test := manager.Notify{ID: e.ID, App: e.App, Channel: channel, Alarms: []string{"this is only a test"}}
 		if err := m.sendAlarms(ctx, test); !errors.Is(err, errNoReceiver) {
 			results = append(results, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -49,7 +49,7 @@ func (c *provider) Estimate(
 		}
 	}
 	err := c.admit(ctx, e, app.Descriptor.Name, more)
-	if err == nil && manager.RulesAddMachines(app.Scripts) {
+	if err == nil && automation.RulesAddMachines(app.Scripts) {
 		e.Elastic, err = elastic(source, dearest)
 	}
 	if err != nil {

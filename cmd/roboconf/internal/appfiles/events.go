@@ -11,13 +11,14 @@ import (
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
 // WarnOfEvent says that no rule reacts to an event that the user raises. That is no error, because a probe can raise
 // such an event too.
 func WarnOfEvent(s cli.Streams, scripts []model.Script, event string) {
-	awaited, measured := manager.Events(scripts)
+	awaited, measured := automation.Events(scripts)
 	if slices.Contains(awaited, event) {
 		return
 	}

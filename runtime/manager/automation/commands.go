@@ -1,4 +1,4 @@
-package manager
+package automation
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/job"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/status"
 )
 
@@ -21,7 +22,7 @@ var errCancelled = i18n.Errorf("[[command]]cancelled")
 // run is a command that runs or waits for its turn.
 type run struct {
 	id, command string
-	origin      Origin
+	origin      status.Origin
 	by          string // the rule, the job, the calling command or the user
 	job         string // the ID of the job
 	given       map[string]string
@@ -46,11 +47,11 @@ type run struct {
 	depth   int
 	size    int  // instructions so far, with those of the commands around it and of those that they executed
 	below   bool // its run of a rule began to create machines below their limit
-	lines   []Outcome
+	lines   []status.Outcome
 }
 
 func newRun(id string, j job.Job) run {
-	return run{id: id, command: j.Command, origin: FromSchedule, by: j.Name, job: j.ID}
+	return run{id: id, command: j.Command, origin: status.FromSchedule, by: j.Name, job: j.ID}
 }
 
 // order is an instruction whose variables have their values.
@@ -86,42 +87,42 @@ func (r *run) innermost() *run {
 	return r
 }
 
-// start queues a command for a user.
-func (m *Manager) startCommand(a *app, op RunCommand) error {
-	if op.Command == TestAlarm && m.settings.since(formatBrakes) { // with a key of its own, it waits for no other command
-		test := run{id: m.corr, command: TestAlarm, origin: FromUser, by: op.By, key: TestAlarm, urgent: true}
-		a.auto.runs = append(a.auto.runs, test)
-		m.proceed(a)
+// RunCommand queues a command for a user.
+func (x *Engine) RunCommand(id string, op operation.RunCommand) error {
+	if op.Command == operation.TestAlarm && x.Has.Brakes { // with a key of its own, it waits for no other command
+		test := run{id: id, command: operation.TestAlarm, origin: status.FromUser, by: op.By, key: operation.TestAlarm, urgent: true}
+		x.runs = append(x.runs, test)
+		x.proceed()
 		return nil
 	}
-	if files := a.auto.files(); files.commands[op.Command] == nil {
+	if files := x.files(); files.commands[op.Command] == nil {
 		has := listOrNone(files.names)
-		return i18n.Errorf("run %s: %s has no such command; it has %s", op.Command, a.name, has)
+		return i18n.Errorf("run %s: %s has no such command; it has %s", op.Command, x.App, has)
 	}
-	a.auto.runs = append(a.auto.runs, run{id: m.corr, command: op.Command, origin: FromUser, by: op.By, given: op.Given})
-	m.proceed(a)
+	x.runs = append(x.runs, run{id: id, command: op.Command, origin: status.FromUser, by: op.By, given: op.Given})
+	x.proceed()
 	return nil
 }
 
 // carry executes a command as far as possible. It reports whether the command has ended.
-func (m *Manager) carry(a *app, r *run) (done bool, err error) {
+func (x *Engine) carry(r *run) (done bool, err error) {
 	if r.begun.IsZero() {
-		if err := m.begin(a, r); err != nil {
+		if err := x.begin(r); err != nil {
 			return true, err
 		}
 	}
 	for r.next < len(r.orders) {
 		o := r.orders[r.next]
 		var err error
-		o.skipped = o.skipped || a.lacks(o.exists)
+		o.skipped = o.skipped || x.lacks(o.exists)
 		if !o.skipped {
-			if done, err = m.obey(a, r, o); !done {
+			if done, err = x.obey(r, o); !done {
 				return false, nil
 			}
 		}
 		r.next++
 		r.asked, r.carried, r.until = "", nil, time.Time{}
-		out := Outcome{Line: o.line, Text: o.text, Skipped: o.skipped, Error: i18n.FromError(err)}
+		out := status.Outcome{Line: o.line, Text: o.text, Skipped: o.skipped, Error: i18n.FromError(err)}
 		if err != nil || o.kind != CheckFile {
 			r.lines = append(r.lines, out)
 		}
@@ -133,51 +134,46 @@ func (m *Manager) carry(a *app, r *run) (done bool, err error) {
 }
 
 // lacks reports whether one of these instances does not exist.
-func (a *app) lacks(paths []string) bool {
+func (x *Engine) lacks(paths []string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool {
-		_, there := a.paths[path]
+		_, there := x.Tree.Find(path)
 		return !there
 	})
 }
 
 // begin checks a command and computes its variables in the application as it is now (AU-41).
-func (m *Manager) begin(a *app, r *run) error {
-	r.begun = m.now
+func (x *Engine) begin(r *run) error {
+	r.begun = x.Now
 	if r.job != "" {
-		if a.auto.ran == nil {
-			a.auto.ran = map[string]time.Time{}
+		if x.ran == nil {
+			x.ran = map[string]time.Time{}
 		}
-		a.auto.ran[r.job] = m.now
+		x.ran[r.job] = x.Now
 	}
 	if r.command == rule.Scaling && r.orders != nil {
 		return nil
 	}
 	if r.command == rule.Repair {
-		r.orders = m.beginRepair(a, r)
+		r.orders = x.beginRepair(r)
 		return nil
 	}
-	c := m.context(a, r.given)
-	c.UUID = m.asking.next()
-	orders, checks, err := a.auto.files().orders(r.command, c)
+	c := x.Host.Context(r.given)
+	c.UUID = x.Host.NextID()
+	orders, checks, err := x.files().orders(r.command, c)
 	if r.size += len(orders); r.size > command.MaxInstructions {
 		return i18n.Errorf("the run has more than %d instructions", command.MaxInstructions)
 	}
-	if r.orders = orders; m.settings.since(formatGuards) {
+	if r.orders = orders; x.Has.Guards {
 		r.orders = append(checks, orders...)
 	}
 	return err
 }
 
-// context returns what the variables of a command are computed from.
-func (m *Manager) context(a *app, given map[string]string) command.Context {
-	return command.Context{Graph: a.graph, Instances: command.Of(m.Instances(a.name)), Targets: sortedKeys(m.targets), Given: given, Now: m.now}
-}
-
 // orders returns the instructions of a command with the values of their variables, and the checks of files that must
 // precede them.
 func (p *scripts) orders(name string, c command.Context) (list, checks []order, err error) {
-	if name == TestAlarm {
-		return []order{{kind: TestAlarm, line: 1, text: "send a test to the receivers of alarms"}}, nil, nil
+	if name == operation.TestAlarm {
+		return []order{{kind: operation.TestAlarm, line: 1, text: "send a test to the receivers of alarms"}}, nil, nil
 	}
 	c.Commands, c.Scripts = p.names, p.commands
 	result, err := status.Evaluate(name, c)
@@ -215,13 +211,15 @@ func orderOf(f *command.File, in *command.Instruction) order {
 }
 
 // ended reports a command that has ended.
-func (m *Manager) ended(a *app, r *run, err error) {
+func (x *Engine) ended(r *run, err error) { x.Host.Emit(r.end(x.App, x.Now, err)) }
+
+func (r *run) end(app string, now time.Time, err error) CommandEnded {
 	origin := r.origin
 	if r.depth > 0 {
-		origin = FromCommand
+		origin = status.FromCommand
 	}
-	m.do(CommandEnded{
-		ID: r.id, App: a.name, Command: r.command, Origin: origin, By: r.by, Started: r.begun, Took: m.now.Sub(r.begun),
+	return CommandEnded{
+		ID: r.id, App: app, Command: r.command, Origin: origin, By: r.by, Started: r.begun, Took: now.Sub(r.begun),
 		Lines: r.lines, Error: i18n.FromError(err), Cancelled: errors.Is(err, errCancelled),
-	})
+	}
 }

@@ -1,4 +1,4 @@
-package manager
+package automation
 
 import (
 	"maps"
@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/operation"
 )
 
 // variables returns what a rule gives to one of its commands: the event, and the parameters, in whose values the
@@ -34,36 +35,36 @@ func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string
 
 // forecast is what the commands of a rule would request if each began now.
 type forecast struct {
-	ops     []Op
+	ops     []operation.Op
 	skipped bool // a change would be skipped
 	unknown bool // a command cannot begin now, or a wait precedes a change that would be skipped
 	waits   bool
 	size    int
 }
 
-func (w world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
-	c := w.m.context(w.a, nil)
+func (x world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
+	c := x.Host.Context(nil)
 	c.UUID = "uuid"
 	for k, name := range r.Commands {
 		c.Given = variables(r, k, o)
-		f.add(w.a, name.Text, c, 0)
+		f.add(x.Engine, name.Text, c, 0)
 	}
 	return f
 }
 
-func (f *forecast) add(a *app, name string, c command.Context, depth int) {
-	orders, _, err := a.auto.files().orders(name, c)
+func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
+	orders, _, err := x.files().orders(name, c)
 	if f.size += len(orders); err != nil || depth > maxDepth || f.size > command.MaxInstructions {
 		f.unknown = true
 	}
 	for _, o := range orders {
-		skipped := o.skipped || a.lacks(o.exists)
+		skipped := o.skipped || x.lacks(o.exists)
 		switch {
 		case f.unknown:
 			return
 		case o.kind == command.Execute && !skipped:
 			c.Given = o.given
-			f.add(a, o.command, c, depth+1)
+			f.add(x, o.command, c, depth+1)
 		case o.kind == command.Wait:
 			f.waits = f.waits || !skipped
 		case o.kind == command.Email, o.kind == command.Webhook:
@@ -71,7 +72,7 @@ func (f *forecast) add(a *app, name string, c command.Context, depth int) {
 		case skipped:
 			f.skipped, f.unknown = true, f.waits && !o.skipped
 		default:
-			ops := a.operationsOf(o)
+			ops := x.operationsOf(o)
 			f.ops, f.skipped = append(f.ops, ops...), f.skipped || len(ops) == 0
 		}
 	}
@@ -87,37 +88,37 @@ func (f forecast) ended() (paths []string) {
 	return paths
 }
 
-func (w world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
-	if w.Brakes() {
-		f := w.forecast(r, o)
+func (x world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
+	if x.Brakes() {
+		f := x.forecast(r, o)
 		return !f.unknown && f.skipped && len(f.ops) == 0
 	}
-	c := w.m.context(w.a, nil)
+	c := x.Host.Context(nil)
 	for _, name := range r.Commands {
-		orders, _, err := w.a.auto.files().orders(name.Text, c)
-		if err != nil || slices.ContainsFunc(orders, func(o order) bool { return !o.skipped && !w.a.lacks(o.exists) }) {
+		orders, _, err := x.files().orders(name.Text, c)
+		if err != nil || slices.ContainsFunc(orders, func(o order) bool { return !o.skipped && !x.lacks(o.exists) }) {
 			return false
 		}
 	}
 	return r.Effect == reaction.Shrinks
 }
 
-func (w world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
-	path := w.a.without(o.Event, w.m.now)
+func (x world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
+	path := x.without(o.Event, x.Now)
 	if path == "" {
 		return ""
 	}
 	nowhere := o
 	nowhere.Instance, nowhere.Machine = "", ""
-	if !slices.Equal(w.forecast(r, o).ended(), w.forecast(r, nowhere).ended()) { // the event names what goes
+	if !slices.Equal(x.forecast(r, o).ended(), x.forecast(r, nowhere).ended()) { // the event names what goes
 		return ""
 	}
 	return path
 }
 
-func (w world) Protects(r *reaction.Rule, o reaction.Occurrence) i18n.Text {
-	if paths := w.forecast(r, o).ended(); len(paths) > 0 {
-		return w.m.protects(w.a, r, paths[0])
+func (x world) Protects(r *reaction.Rule, o reaction.Occurrence) i18n.Text {
+	if paths := x.forecast(r, o).ended(); len(paths) > 0 {
+		return x.protects(r, paths[0])
 	}
 	return ""
 }

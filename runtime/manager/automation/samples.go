@@ -1,4 +1,4 @@
-package manager
+package automation
 
 import (
 	"math"
@@ -9,6 +9,13 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
+
+// Readings is what the probes have reported of one instance. It is kept with the instance, and a copy is independent.
+type Readings struct {
+	samples []sample // by check; replaced, never changed
+	// raised has the last time of each event that has not ended. It is replaced, never changed.
+	raised map[string]time.Time
+}
 
 // sample is the last result of a check of an instance.
 type sample struct {
@@ -27,14 +34,14 @@ func (s *sample) number() (float64, bool) {
 	return n, s.Failure == "" && err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
 }
 
-// reported stores the result of a check. A message that comes twice or late is dropped.
-func (m *Manager) reported(a *app, root int32, b *message.ProbeReport, said time.Time) {
-	i, ok := a.paths[b.Path]
-	if !ok || a.nodes[i].host != a.nodes[root].host || a.nodes[i].state != lifecycle.DeployedStarted {
+// Reported stores the result of a check. A message that comes twice or late is dropped.
+func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
+	i, ok := x.Tree.Find(b.Path)
+	if !ok || x.Tree.At(i).Host != x.Tree.At(root).Host || x.Tree.At(i).State != lifecycle.DeployedStarted {
 		return
 	}
-	s := sample{ProbeReport: *b, at: m.now, said: said}
-	all := a.samplesOf(i, m.now)
+	s := sample{ProbeReport: *b, at: x.Now, said: said}
+	all := x.samplesOf(i, x.Now)
 	var before sample
 	if k := slices.IndexFunc(all, func(old sample) bool { return old.Check == b.Check }); k >= 0 {
 		if before = all[k]; !said.After(before.said) {
@@ -44,48 +51,42 @@ func (m *Manager) reported(a *app, root int32, b *message.ProbeReport, said time
 	}
 	if s.Failure != "" {
 		if s.failing = before.failing; s.failing.IsZero() {
-			s.failing = m.now
+			s.failing = x.Now
 		}
 	}
 	all = append(all, s)
 	slices.SortFunc(all, func(x, y sample) int { return x.Check - y.Check })
-	a.nodes[i].samples, m.dirty = all, true
-	m.sampled(a, i, before, s)
-	m.track(a, &s)
+	x.Tree.At(i).Readings.samples = all
+	x.Host.Mark(Stored)
+	x.sampled(i, before, s)
+	x.track(&s)
 }
 
 // sampled reacts to a new result of a check. before is the previous one; zero if there is no recent one.
-func (m *Manager) sampled(a *app, i int32, before, s sample) {
-	m.reconsider(a, s.Quantity)
-	m.followSample(a, i, s) // last, because a rule may remove the instance
+func (x *Engine) sampled(i int32, before, s sample) {
+	x.Reconsider(s.Quantity)
+	x.followSample(i, s) // last, because a rule may remove the instance
 }
 
 // samplesOf returns a copy of the recent results of the checks of an instance, since its last start.
-func (a *app) samplesOf(i int32, now time.Time) (recent []sample) {
-	n := &a.nodes[i]
-	for k := range n.samples {
-		if n.current(&n.samples[k], now) {
-			recent = append(recent, n.samples[k])
+func (x *Engine) samplesOf(i int32, now time.Time) (recent []sample) {
+	n := x.Tree.At(i)
+	for k := range n.Readings.samples {
+		if n.current(&n.Readings.samples[k], now) {
+			recent = append(recent, n.Readings.samples[k])
 		}
 	}
 	return recent
 }
 
-func (n *node) current(s *sample, now time.Time) bool {
-	return n.state == lifecycle.DeployedStarted && !s.at.Before(n.since) && !now.After(s.expires())
-}
-
-// serves reports whether an instance is started, can be reached, gets requests, and is not about to stop.
-func (a *app) serves(i int32) bool {
-	n := &a.nodes[i]
-	return n.used && n.state == lifecycle.DeployedStarted && !n.dying && a.reachable(n.host) &&
-		(n.weight == nil || *n.weight > 0) && !a.descends(n.path)
+func (n *Instance) current(s *sample, now time.Time) bool {
+	return n.State == lifecycle.DeployedStarted && !s.at.Before(n.Since) && !now.After(s.expires())
 }
 
 // value returns the newest number that the checks of an instance have measured for a quantity, and when.
-func (n *node) value(quantity string, now time.Time) (value float64, at time.Time) {
-	for k := range n.samples {
-		if s := &n.samples[k]; s.Quantity == quantity && n.current(s, now) && s.at.After(at) {
+func (n *Instance) value(quantity string, now time.Time) (value float64, at time.Time) {
+	for k := range n.Readings.samples {
+		if s := &n.Readings.samples[k]; s.Quantity == quantity && n.current(s, now) && s.at.After(at) {
 			if v, ok := s.number(); ok {
 				value, at = v, s.at
 			}
@@ -101,9 +102,9 @@ type aggregate struct {
 	oldest         time.Time // of the values
 }
 
-func (a *app) aggregate(component, quantity string, now time.Time) (g aggregate) {
-	for i := range a.nodes {
-		if n := &a.nodes[i]; n.used && n.decl.Component == component && a.serves(int32(i)) {
+func (x *Engine) aggregate(component, quantity string, now time.Time) (g aggregate) {
+	for i := range x.instancesOf(component) {
+		if n := x.Tree.At(i); x.Tree.Is(i, Serving) {
 			g.add(n.value(quantity, now))
 		}
 	}

@@ -1,4 +1,4 @@
-package manager
+package automation
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // Channels are the ways in which alarms reach users.
@@ -48,29 +49,28 @@ type outbox struct {
 	failure i18n.Text     // its error
 }
 
-// alarmed passes an alarm on to the channels and to the rules.
-func (m *Manager) alarmed(e Alarm) {
-	a := m.apps[e.App]
-	if a == nil || !m.settings.since(formatBrakes) {
+// Alarmed passes an alarm on to the channels and to the rules.
+func (x *Engine) Alarmed(e Alarm) {
+	if !x.Has.Brakes {
 		return
 	}
-	m.touch(a)
+	x.Host.Mark(Shown)
 	if !e.unsent {
-		for k := range a.auto.outboxes {
-			a.auto.outboxes[k].add(e.Text.String())
+		for k := range x.outboxes {
+			x.outboxes[k].add(e.Text.String())
 		}
-		m.notify(a)
+		x.notify()
 	}
 	if !e.eventless {
-		m.raiseWith(a, e.instance, rule.Alarm, e.Text, "")
+		x.raiseWith(e.instance, rule.Alarm, e.Text, "")
 	}
 }
 
 // raiseWith is raise for events that have a text. path is "" for those of no instance.
-func (m *Manager) raiseWith(a *app, path, event string, info i18n.Text, value string) {
-	if slices.Contains(a.auto.files().platform, event) {
-		m.occur(a, reaction.Occurrence{
-			Event: event, Instance: path, Machine: a.machineOf(path), Info: info.String(), Value: value, At: m.now,
+func (x *Engine) raiseWith(path, event string, info i18n.Text, value string) {
+	if slices.Contains(x.files().platform, event) {
+		x.occur(reaction.Occurrence{
+			Event: event, Instance: path, Machine: x.machineOf(path), Info: info.String(), Value: value, At: x.Now,
 		})
 	}
 }
@@ -94,29 +94,33 @@ func (o *outbox) due() (time.Time, bool) {
 }
 
 // notify sends the messages that are due. After a restart, it also repeats those whose result is not known.
-func (m *Manager) notify(a *app) {
-	for k := range a.auto.outboxes {
-		o := &a.auto.outboxes[k]
-		o.sending = o.sending && !m.resuming
+func (x *Engine) notify() {
+	for k := range x.outboxes {
+		o := &x.outboxes[k]
+		o.sending = o.sending && !x.resuming
 		at, some := o.due()
-		if m.rewake = m.rewake || some; !some || at.After(m.now) {
+		if some {
+			x.Host.Mark(Timed)
+		}
+		if !some || at.After(x.Now) {
 			continue
 		}
 		if o.id == "" {
-			o.id, o.message = m.asking.next(), o.waiting
+			o.id, o.message = x.Host.NextID(), o.waiting
 			if o.dropped > 0 {
 				more := fmt.Sprintf("%d more alarms are in roboconf rules --history", o.dropped)
 				o.message = append(slices.Clip(o.message), more)
 			}
 			o.waiting, o.dropped, o.attempts = nil, 0, 0
 		}
-		o.sending, m.dirty = true, true
-		m.do(Notify{ID: o.id, App: a.name, Channel: Channels[k], Alarms: o.message})
+		o.sending = true
+		x.Host.Mark(Stored)
+		x.Host.Emit(Notify{ID: o.id, App: x.App, Channel: Channels[k], Alarms: o.message})
 	}
 }
 
 // nextNotice returns when a message is due; zero for never.
-func (x *automation) nextNotice() (next time.Time) {
+func (x *State) nextNotice() (next time.Time) {
 	for k := range x.outboxes {
 		if at, some := x.outboxes[k].due(); some && (next.IsZero() || at.Before(next)) {
 			next = at
@@ -126,41 +130,40 @@ func (x *automation) nextNotice() (next time.Time) {
 }
 
 // notified takes the result of a Notify. It ignores other results.
-func (m *Manager) notified(a *app, ev OutsideDone) {
-	for k := range a.auto.outboxes {
-		o := &a.auto.outboxes[k]
+func (x *Engine) notified(ev OutsideDone) {
+	for k := range x.outboxes {
+		o := &x.outboxes[k]
 		if !o.sending || o.id != ev.ID {
 			continue
 		}
-		if m.now.Sub(o.last) > 2*longestPause {
+		if x.Now.Sub(o.last) > 2*longestPause {
 			o.pause = 0
 		}
 		known := o.failure != ""
 		o.sending, o.failure = false, shortened(ev.Error)
-		o.last, o.pause = m.now, min(max(2*o.pause, firstPause), longestPause)
+		o.last, o.pause = x.Now, min(max(2*o.pause, firstPause), longestPause)
 		if o.attempts++; ev.Error == "" || ev.Partial || o.attempts >= maxDeliveries {
 			o.id, o.message = "", nil
 		}
 		if o.failure != "" && !known {
-			m.do(Alarm{App: a.name, Text: o.alarm(), unsent: true, eventless: true})
+			x.Host.Emit(Alarm{App: x.App, Text: o.alarm(), unsent: true, eventless: true})
 		}
-		m.touch(a)
-		m.rewake = true
+		x.Host.Mark(Shown | Timed)
 	}
 }
 
 // channelsWork ends the failures and pauses of the channels, because a test has passed.
-func (m *Manager) channelsWork(a *app) {
-	for k := range a.auto.outboxes {
-		a.auto.outboxes[k].failure, a.auto.outboxes[k].pause = "", 0
+func (x *Engine) channelsWork() {
+	for k := range x.outboxes {
+		x.outboxes[k].failure, x.outboxes[k].pause = "", 0
 	}
-	m.notify(a)
+	x.notify()
 }
 
 func (o *outbox) alarm() i18n.Text { return i18n.Textf("an alarm was not delivered: %s", o.failure) }
 
 // lastingAlarms returns the alarms about probes, commands and deliveries whose cause lasts.
-func (x *automation) lastingAlarms(probes []ProbeStatus) (list []i18n.Text) {
+func (x *State) lastingAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
 	for _, p := range probes {
 		if p.Alarm {
 			list = append(list, probeAlarm(p))

@@ -1,4 +1,4 @@
-package manager
+package automation
 
 import (
 	"fmt"
@@ -27,8 +27,8 @@ type probeCheck struct {
 
 // trend is what is kept of the past results of a check, of all instances together.
 type trend struct {
-	past    []Point // replaced, never changed
-	open    Point
+	past    []status.Point // replaced, never changed
+	open    status.Point
 	count   int       // of the results in open
 	alarmed time.Time // until when failures belong to the last alarm
 }
@@ -62,8 +62,8 @@ func (p *scripts) checkOf(component string, s *sample) int {
 	return found
 }
 
-func (c *probeCheck) status() ProbeStatus {
-	return ProbeStatus{Component: c.component, Event: c.event, Quantity: c.quantity}
+func (c *probeCheck) status() status.ProbeStatus {
+	return status.ProbeStatus{Component: c.component, Event: c.event, Quantity: c.quantity}
 }
 
 // keepsFailing reports whether the check has failed three times in a row, for shortestFailure at least.
@@ -72,81 +72,81 @@ func (s *sample) keepsFailing() bool {
 }
 
 // probeFails reports whether a check of an instance keeps failing.
-func (a *app) probeFails(i int32, now time.Time) bool {
-	return slices.ContainsFunc(a.samplesOf(i, now), func(s sample) bool { return s.keepsFailing() })
+func (x *Engine) probeFails(i int32, now time.Time) bool {
+	return slices.ContainsFunc(x.samplesOf(i, now), func(s sample) bool { return s.keepsFailing() })
 }
 
 // track adds a result to the history of its check, and tells of a lasting failure. It runs for each report, so it
 // neither looks at other instances nor changes the version of the application.
-func (m *Manager) track(a *app, s *sample) {
-	i, there := a.paths[s.Path]
+func (x *Engine) track(s *sample) {
+	i, there := x.Tree.Find(s.Path)
 	if !there { // a rule has removed it in this step
 		return
 	}
-	k := a.auto.files().checkOf(a.nodes[i].decl.Component, s)
+	k := x.files().checkOf(x.Tree.At(i).Component, s)
 	if k < 0 {
 		return
 	}
-	c := &a.auto.files().probes[k]
-	t := a.auto.trends[c.key]
+	c := &x.files().probes[k]
+	t := x.trends[c.key]
 	if v, ok := s.number(); ok {
-		t.add(v, m.now)
+		t.add(v, x.Now)
 	}
 	if s.keepsFailing() {
 		p := c.status()
 		p.FailedAt, p.Failure = s.Path, oneLine(s.Failure)
-		if m.now.After(t.alarmed) {
-			m.do(Alarm{App: a.name, Text: probeAlarm(p), instance: s.Path})
+		if x.Now.After(t.alarmed) {
+			x.Host.Emit(Alarm{App: x.App, Text: probeAlarm(p), instance: s.Path})
 		}
 		t.alarmed = s.expires().Add(probeRecovery)
-		m.raiseWith(a, s.Path, rule.ProbeFailed, probeAlarm(p), p.Name())
+		x.raiseWith(s.Path, rule.ProbeFailed, probeAlarm(p), p.Name())
 	}
-	if a.auto.trends == nil {
-		a.auto.trends = map[string]trend{}
+	if x.trends == nil {
+		x.trends = map[string]trend{}
 	}
-	a.auto.trends[c.key] = t
+	x.trends[c.key] = t
 }
 
 func (t *trend) add(v float64, now time.Time) {
-	if at := now.Truncate(HistoryStep); at.After(t.open.At) {
-		t.past, t.open, t.count = t.points(now), Point{At: at}, 0
+	if at := now.Truncate(status.HistoryStep); at.After(t.open.At) {
+		t.past, t.open, t.count = t.points(now), status.Point{At: at}, 0
 	}
 	t.count++
 	t.open.Mean = status.MeanWith(t.open.Mean, v, t.count)
 }
 
 // points returns a copy of the points within HistorySpan.
-func (t *trend) points(now time.Time) []Point {
-	past, from := t.past, now.Add(-HistorySpan)
+func (t *trend) points(now time.Time) []status.Point {
+	past, from := t.past, now.Add(-status.HistorySpan)
 	if !t.open.At.After(from) {
 		return nil
 	}
 	for len(past) > 0 && !past[0].At.After(from) {
 		past = past[1:]
 	}
-	return slices.Concat(past, []Point{t.open})
+	return slices.Concat(past, []status.Point{t.open})
 }
 
 // probeStatuses returns the current results of all checks.
-func (a *app) probeStatuses(now time.Time) (list []ProbeStatus) {
-	files := a.auto.files()
+func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
+	files := x.files()
 	for _, c := range files.probes {
-		p, t := c.status(), a.auto.trends[c.key]
+		p, t := c.status(), x.trends[c.key]
 		p.History = t.points(now)
 		list = append(list, p)
 	}
-	if len(a.auto.trends) == 0 {
+	if len(x.trends) == 0 {
 		return list
 	}
 	failing := make([]time.Time, len(list))
-	for i := range a.nodes {
-		n := &a.nodes[i]
-		for j := range n.samples {
-			s := &n.samples[j]
-			if !n.used || !n.current(s, now) {
+	for i := range x.Tree.All("") {
+		n := x.Tree.At(i)
+		for j := range n.Readings.samples {
+			s := &n.Readings.samples[j]
+			if !n.current(s, now) {
 				continue
 			}
-			if k := files.checkOf(n.decl.Component, s); k >= 0 {
+			if k := files.checkOf(n.Component, s); k >= 0 {
 				countSample(&list[k], s, &failing[k])
 			}
 		}
@@ -155,7 +155,7 @@ func (a *app) probeStatuses(now time.Time) (list []ProbeStatus) {
 }
 
 // countSample counts a sample. failing is since when the check fails at FailedAt.
-func countSample(p *ProbeStatus, s *sample, failing *time.Time) {
+func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 	if p.Instances++; s.at.After(p.At) {
 		p.At = s.at
 	}
@@ -171,16 +171,16 @@ func countSample(p *ProbeStatus, s *sample, failing *time.Time) {
 	}
 	switch v, ok := s.number(); {
 	case ok && p.Numbers == nil:
-		p.Numbers = &Numbers{Count: 1, Mean: v, Min: v, Max: v}
+		p.Numbers = &status.Numbers{Count: 1, Mean: v, Min: v, Max: v}
 	case ok:
 		n := p.Numbers
-		*n = Numbers{Count: n.Count + 1, Mean: status.MeanWith(n.Mean, v, n.Count+1), Min: min(n.Min, v), Max: max(n.Max, v)}
+		*n = status.Numbers{Count: n.Count + 1, Mean: status.MeanWith(n.Mean, v, n.Count+1), Min: min(n.Min, v), Max: max(n.Max, v)}
 	case p.Text == "" || s.Holds && p.Holding == 1:
 		p.Text = oneLine(s.Value)
 	}
 }
 
-func probeAlarm(p ProbeStatus) i18n.Text {
+func probeAlarm(p status.ProbeStatus) i18n.Text {
 	where := i18n.Raw(p.FailedAt)
 	if p.Failing > 1 {
 		where = i18n.Textf("%d instances, such as %s", p.Failing, where)

@@ -1,0 +1,130 @@
+package automation
+
+import (
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// countAt is count for the subtree at a path, which may not exist.
+func (x *Engine) countAt(component, path string) int {
+	if i, there := x.Tree.Find(path); there {
+		return x.Tree.Count(component, i)
+	}
+	return 0
+}
+
+// withinLimits refuses an operation of a command that would pass a limit of its rule (RUL-24). A rule at its limit does
+// not run at all; this is for a run that changes several instances, or that waited for its turn.
+func (x *Engine) withinLimits(key string, op operation.Op) error {
+	name, _ := reaction.Split(key)
+	r := x.files().rule(name)
+	if r == nil || r.Effect == reaction.Repaired || !r.Most.Set() && !r.Least.Set() {
+		return nil
+	}
+	most, least := r.Most.Component.Text, r.Least.Component.Text
+	added, ended := 0, 0
+	switch op := op.(type) {
+	case operation.Add:
+		if op.Instance.Component == most {
+			added = 1
+		}
+	case operation.Replicate:
+		added = x.countAt(most, op.Path)
+	case operation.StopAll:
+		ended = x.countAt(least, op.Path)
+	case operation.UndeployAll:
+		ended = x.countAt(least, op.Path)
+	case operation.Remove:
+		ended = x.countAt(least, op.Path)
+	}
+	switch {
+	case added > 0 && x.Tree.Count(most, x.Tree.Roots()...)+added > r.Most.Count:
+		return i18n.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, most)
+	case ended > 0 && x.Tree.Count(least, x.Tree.Roots()...)-ended < r.Least.Count:
+		return i18n.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, least)
+	}
+	return nil
+}
+
+// endedBy returns the path from which an operation stops, undeploys or deletes instances; "" if it does not.
+func endedBy(op operation.Op) string {
+	switch op := op.(type) {
+	case operation.StopAll:
+		return op.Path
+	case operation.UndeployAll:
+		return op.Path
+	case operation.Remove:
+		return op.Path
+	case operation.Request:
+		if op.State != lifecycle.DeployedStarted {
+			return op.Path
+		}
+	}
+	return ""
+}
+
+// healthy reports whether an instance serves, will go on doing so, and needs no repair.
+func (x *Engine) healthy(i int32, now time.Time) bool {
+	return x.Tree.Is(i, Serving) && !x.Tree.Is(i, Leaving) && !x.sick(i, now)
+}
+
+// keepsServing refuses an operation of a rule that would leave too few healthy instances (RUL-25).
+func (x *Engine) keepsServing(key string, op operation.Op) error {
+	name, _ := reaction.Split(key)
+	r, path := x.files().rule(name), endedBy(op)
+	if !x.Has.Brakes || r == nil || path == "" || r.Effect == reaction.Repaired || r.Scale != nil {
+		return nil
+	}
+	if reason := x.protects(r, path); reason != "" {
+		return i18n.Errorf(reason)
+	}
+	return nil
+}
+
+// protects returns why a rule must not end the instances from a path down; "" if it may.
+func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
+	for _, i := range x.subtree(path) {
+		component := x.Tree.At(i).Component
+		limited := component == r.Least.Component.Text
+		if !limited && r.Effect != reaction.Shrinks || !x.healthy(i, x.Now) {
+			continue
+		}
+		switch healthy, broken := x.healthBeside(path, component, x.Now); {
+		case limited && healthy < r.Least.Count:
+			const text = "the rule %s keeps at least %d %s: without %s, %d would serve"
+			return i18n.Textf(text, r.Name.Text, r.Least.Count, component, path, healthy)
+		case healthy == 0 && broken > 0 && !x.Graph.Policy(component).Job:
+			reason = i18n.Textf("%s is the last %s that serves", x.Tree.At(i).Path, component)
+		}
+	}
+	return reason
+}
+
+// healthBeside counts the instances of a component outside of a subtree that are healthy, and those that should be.
+func (x *Engine) healthBeside(path, component string, now time.Time) (healthy, broken int) {
+	for i := range x.instancesOf(component) {
+		switch n := x.Tree.At(i); {
+		case model.Within(n.Path, path):
+		case x.healthy(i, now):
+			healthy++
+		case n.shouldRun() && !x.Tree.Is(i, Leaving):
+			broken++
+		}
+	}
+	return healthy, broken
+}
+
+// keepsInvariants refuses an operation of a rule that the rollout or its invariants forbid.
+func (x *Engine) keepsInvariants(r *run, op operation.Op) error {
+	if r.origin != status.FromRule {
+		return nil
+	}
+	name, instance := reaction.Split(r.key)
+	return x.Rollout.Permits(op, x.files().rule(name), instance)
+}

@@ -1,0 +1,113 @@
+package automation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// CheckFile is the kind of an Outside that writes nothing, but fails if commands may not write its file.
+const CheckFile = "check-file"
+
+// Effects and events of commands and rules.
+type (
+	// RuleRan is an effect: a rule reacted to an event. Its commands follow, unless it only observes.
+	RuleRan struct {
+		ID, App, Rule, Event, Instance string
+		Observed                       bool
+		Cause                          i18n.Text // Event for users; a sentence for a rule that scales
+	}
+	// Alarm is an effect: a rule, a job or a probe does not do its work, and a user should look at it. It comes once
+	// for each cause.
+	Alarm struct {
+		App  string
+		Text i18n.Text
+
+		instance  string // that it is about; "" for none
+		eventless bool   // it raises no rule.Alarm, because that could cause it again
+		unsent    bool   // no channel gets it, for the same reason
+	}
+	// CommandBegan is an effect: it is the turn of a command of a user, a rule or a job, and its first instruction
+	// follows.
+	CommandBegan struct {
+		ID, App, Command string
+		Origin           status.Origin
+		By               string // the rule, the job or the user
+	}
+	// CommandEnded is an effect: a command has ended (AU-65).
+	CommandEnded struct {
+		ID, App, Command string
+		Origin           status.Origin
+		By               string // the rule, the job, the calling command or the user
+		Started          time.Time
+		Took             time.Duration
+		Error            i18n.Text // "" if it succeeded
+		Cancelled        bool      // a user has ended it
+		Skipped          bool      // it did not begin, for the reason in Error
+		Lines            []status.Outcome
+	}
+	// Requested is an effect: a command requested an operation, which was accepted.
+	Requested struct {
+		ID, App string
+		Op      operation.Op
+	}
+	// Outside is an effect: execute an instruction that sends a message or writes a file, then report OutsideDone. Again
+	// means that an earlier process may have done it already.
+	Outside struct {
+		ID, App, Kind string // of the instruction: email, webhook, write, append; or CheckFile, TestAlarm
+		To            []string
+		Text, File    string
+		Again         bool
+	}
+	// OutsideDone is an event: the result of an Outside or of a Notify.
+	OutsideDone struct {
+		App, ID string
+		Error   i18n.Text
+		Partial bool // some recipients got the message in spite of the error
+	}
+)
+
+// Words describes the reaction of a rule.
+func (e RuleRan) Words() i18n.Text {
+	cause := e.Cause
+	if e.Instance != "" {
+		cause = i18n.Textf("[[event]]%s of %s", cause, e.Instance)
+	}
+	if e.Observed {
+		return i18n.Textf("rule %s would run its commands because of %s; accept it to let it do so", e.Rule, cause)
+	}
+	return i18n.Textf("rule %s runs its commands because of %s", e.Rule, cause)
+}
+
+// Words returns the text of the alarm for users.
+func (e Alarm) Words() i18n.Text { return i18n.Textf("alarm: %s", e.Text) }
+
+// Words describes how a command ended.
+func (e CommandEnded) Words() i18n.Text {
+	by, skipped := e.Origin.RunBy(e.By), 0
+	for _, l := range e.Lines {
+		if l.Skipped {
+			skipped++
+		}
+	}
+	switch {
+	case e.Skipped:
+		return i18n.Textf("command %s, %s, skipped: %s", e.Command, by, e.Error)
+	case e.Error != "":
+		return i18n.Textf("command %s, %s, failed: %s", e.Command, by, e.Error)
+	case skipped > 0:
+		return i18n.Textf("command %s, %s, done; %d of %d instructions were skipped", e.Command, by, skipped, len(e.Lines))
+	}
+	return i18n.Textf("command %s, %s, done", e.Command, by)
+}
+
+// Run returns its entry for the history.
+func (e CommandEnded) Run() status.CommandRun {
+	return status.CommandRun{
+		Command: e.Command, Origin: e.Origin, By: e.By, Took: e.Took, Failed: e.Error != "" && !e.Skipped,
+		Skipped: e.Skipped || slices.ContainsFunc(e.Lines, func(l status.Outcome) bool { return l.Skipped }),
+	}
+}

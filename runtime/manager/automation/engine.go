@@ -1,0 +1,142 @@
+// Package automation decides what an application does by itself, from its rules, commands, jobs and probes.
+//
+// It is deterministic. It reads instances through a Tree, and changes them only by operations of its Host.
+package automation
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/operation"
+)
+
+// Engine applies events to the State of an application. The caller makes one for each call, with the present values.
+//
+// The caller passes each Alarm and CommandEnded that was emitted back to Alarmed and CommandEnded, in one order with
+// the changes of instances.
+type Engine struct {
+	*State
+	Tree    Tree
+	Host    Host
+	Rollout Rollout
+
+	App         string
+	Graph       *model.Graph
+	Now         time.Time
+	Limits      operation.SetLimits
+	OnlineSince time.Time // since when Online has its value
+	Online      bool      // the manager hears the agents
+	Restarts    bool      // the target restarts silent machines by itself
+	Has         Features
+
+	resuming bool // what an earlier process has sent is sent again
+}
+
+// Features are all true, except while the steps of an earlier version are replayed.
+type Features struct {
+	Guards   bool // several queues, checks when a command begins, a delay for silent machines
+	Brakes   bool // more limits on rules, and alarms
+	Barriers bool // a drained instance does not count as started
+}
+
+// Host executes what the engine decides.
+type Host interface {
+	Emit(fsm.Effect)
+	// NextID returns an id that was never used.
+	NextID() string
+	// Mark says what has changed.
+	Mark(Mark)
+	// Operate executes an operation of the command with this id.
+	Operate(id string, op operation.Op) []error
+	// Label sets ByRule in the data of a new instance and of those below it, unless they have it.
+	Label(path, by string)
+	// Context returns what the variables of a command are computed from.
+	Context(given map[string]string) command.Context
+	// MachinesOfRules counts the machines that rules have created, in all applications.
+	MachinesOfRules() int
+	// Settled is that of reaction.World.
+	Settled(paths []string) bool
+}
+
+// Mark is a set of consequences of a change.
+type Mark uint8
+
+// The consequences of changes.
+const (
+	Stored   Mark = 1 << iota // the step must be saved
+	Shown                     // also, the result of Engine.View has changed
+	Timed                     // the result of Engine.NextWake may have changed
+	Operated                  // a rule has changed instances, so importers must confirm their updates
+)
+
+// Rollout limits rules by the open rollout and by the invariants of the rollout file.
+type Rollout interface {
+	// Occurred takes each event, because a gate may watch it.
+	Occurred(reaction.Occurrence)
+	// Permits returns why a rule must not request an operation for an instance. A rule that was removed is nil.
+	Permits(op operation.Op, of *reaction.Rule, instance string) error
+
+	// These are those of reaction.World. Room knows only the invariants.
+	RolloutHolds(effect reaction.Effect, instance string) i18n.Text
+	Room(original string, copies int) (room int, invariant i18n.Text)
+	Keeps(path string) i18n.Text
+}
+
+// world implements reaction.World.
+type world struct{ *Engine }
+
+func (x world) Settled(paths []string) bool { return x.Host.Settled(paths) }
+
+func (x world) Keeps(path string) i18n.Text { return x.Rollout.Keeps(path) }
+
+func (x world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
+	return x.Rollout.RolloutHolds(effect, instance)
+}
+
+// Resume continues the deliveries and commands that the end of the previous process interrupted.
+func (x *Engine) Resume() {
+	x.resuming = true
+	x.notify()
+	x.proceed()
+	x.resuming = false
+}
+
+// Wake continues what waited for a time.
+func (x *Engine) Wake() {
+	x.notify()
+	if len(x.scripts) == 0 && len(x.runs) == 0 {
+		return
+	}
+	x.Host.Mark(Stored | Timed)
+	x.repeatEvents()
+	x.runJobs()
+	x.launch(x.rules.Due(x.files().rules, x.Now, world{x}))
+}
+
+// NextWake returns when Wake must be called; zero for never.
+func (x *Engine) NextWake() (next time.Time) {
+	if len(x.scripts) == 0 && len(x.runs) == 0 {
+		return x.nextNotice()
+	}
+	files := x.files()
+	times := []time.Time{
+		x.rules.Wake(files.rules, x.Now, world{x}), x.jobs.Wake(x.scheduled(), x.Now), x.nextLook(),
+	}
+	for i := range x.runs {
+		times = append(times, x.runs[i].innermost().until)
+	}
+	for _, at := range append(times, x.nextNotice()) {
+		if !at.IsZero() && (next.IsZero() || at.Before(next)) {
+			next = at
+		}
+	}
+	return next
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,120 @@
+package automation
+
+import (
+	"cmp"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// SetRule executes the operations with which users control rules.
+func (x *Engine) SetRule(op operation.SetRule) error {
+	var all []string
+	for _, r := range x.files().rules {
+		all = append(all, r.Name.Text)
+	}
+	names := []string{op.Name}
+	if op.Name == "" {
+		names = all
+	}
+	for _, name := range names {
+		if x.files().rule(name) == nil {
+			has := listOrNone(all)
+			return i18n.Errorf("%s rule %s: %s has no such rule; it has %s", op.Do, name, x.App, has)
+		}
+	}
+	switch rules := &x.rules; op.Do {
+	case operation.Freeze, operation.Thaw:
+		rules.Frozen = op.Do == operation.Freeze
+	case operation.Hold:
+		rules.Push.Begin(x.Now)
+	case operation.Release:
+		rules.Push.End(x.Now)
+		x.Host.Mark(Timed)
+	case operation.Accept:
+		for _, name := range names {
+			rules.Accept(name)
+		}
+	case operation.Observe:
+		for _, name := range names {
+			delete(rules.Accepted, name)
+		}
+	case operation.Continue:
+		asked := false
+		for _, name := range names {
+			asked = rules.Answer(name) || asked
+		}
+		if !asked {
+			return i18n.Errorf("continue rule %s: it asks nothing", op.Name)
+		}
+	}
+	x.Host.Mark(Shown)
+	return nil
+}
+
+// occur takes an event and starts the commands of the rules that react to it.
+func (x *Engine) occur(o reaction.Occurrence) {
+	x.Rollout.Occurred(o)
+	x.renewCauses(o)
+	rules := x.files().waiting[o.Event]
+	if o.Event == rule.Problem && !o.ByHand && x.Has.Guards {
+		rules, o.Dead = x.forProblem(rules, o.Instance)
+	}
+	if len(rules) == 0 {
+		return
+	}
+	x.Host.Mark(Stored | Timed)
+	x.launch(x.rules.Occur(rules, o, world{x}))
+	for i := range rules {
+		// An event that begins moves the time at which the rule can run, which users see.
+		if r := &rules[i]; r.Effect != reaction.Other && x.rules.Records[reaction.Key(r, o.Instance)].InRow == 1 {
+			x.Host.Mark(Shown)
+		}
+	}
+}
+
+// Raise takes an event from a user. Its instance exists.
+func (x *Engine) Raise(op operation.Raise) {
+	x.occur(reaction.Occurrence{
+		Event: op.Event, Instance: op.Path, Machine: x.machineOf(op.Path), Value: op.Value, At: x.Now, ByHand: true,
+	})
+}
+
+// launch queues the commands of rules.
+func (x *Engine) launch(fired []reaction.Firing) {
+	if len(fired) > 0 {
+		x.Host.Mark(Shown)
+	}
+	for _, f := range fired {
+		if f.Alarm != "" {
+			x.Host.Emit(Alarm{App: x.App, Text: f.Alarm})
+			continue
+		}
+		last := f.Cause[len(f.Cause)-1]
+		key := reaction.Key(f.Rule, last.Instance)
+		if f.Rule.Effect == reaction.Repaired && !f.Observed && x.Has.Guards &&
+			x.repairQueued(last.Instance) {
+			x.rules.Revoke(key, x.Now) // another rule was first
+			continue
+		}
+		id := x.Host.NextID()
+		x.Host.Emit(RuleRan{
+			ID: id, App: x.App, Rule: f.Rule.Name.Text, Event: last.Event, Instance: last.Instance, Observed: f.Observed,
+			Cause: cmp.Or(f.Resize.Reason, i18n.Raw(last.Event)),
+		})
+		if f.Observed {
+			continue
+		}
+		causes := x.causesOf(f)
+		for k, c := range f.Rule.Commands {
+			x.runs = append(x.runs, run{
+				id: id, command: c.Text, origin: status.FromRule, by: f.Rule.Name.Text, key: key, given: variables(f.Rule, k, last),
+				replace: f.Replace, fired: x.Now, causes: causes, urgent: f.Rule.Urgent, orders: x.scaleOrders(f.Resize),
+			})
+		}
+	}
+	x.proceed()
+}

@@ -1,0 +1,193 @@
+package automation
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/command"
+	"github.com/roboconf/workbench/model/job"
+	"github.com/roboconf/workbench/model/measure"
+	"github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/model/rule"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+)
+
+// scripts are the parsed files of an application. They are immutable.
+type scripts struct {
+	rules    []reaction.Rule            // sorted by name
+	waiting  map[string][]reaction.Rule // those that wait for an event
+	commands map[string]*command.File
+	names    []string // of the commands, sorted
+	jobs     []job.Job
+	probes   []probeCheck
+	// platform are the events of the platform for which rules wait.
+	platform []string
+	// delays are the times for which rules wait until a machine counts as dead.
+	delays []time.Duration
+	// onChange are the events that probes raise only when their condition begins or ends.
+	onChange map[string]bool
+	// measuring are the components whose probes measure each quantity.
+	measuring map[string][]string
+	// scarce are the events that probes raise below a threshold.
+	scarce map[string]bool
+
+	checks     map[string][]measure.Check // by component
+	conditions []condition                // for which rules wait
+
+	lines      []rollout.Line // of the rollout file
+	invariants []rollout.Line // see standingInvariants
+}
+
+// files returns the parsed scripts.
+func (x *State) files() *scripts {
+	if x.parsed == nil {
+		x.parsed = parseScripts(x.scripts)
+	}
+	return x.parsed
+}
+
+func parseScripts(list []model.Script) *scripts {
+	p := &scripts{commands: map[string]*command.File{}, waiting: map[string][]reaction.Rule{}}
+	for _, s := range list {
+		if name, ok := strings.CutSuffix(path.Base(s.Name), ".commands"); ok {
+			p.commands[name] = command.Parse(s.Name, name, s.Text)
+			p.names = append(p.names, name)
+		}
+	}
+	p.checks = map[string][]measure.Check{}
+	for component, c := range allChecks(list) {
+		p.checks[component] = append(p.checks[component], c)
+	}
+	every, onChange := probeEvents(list)
+	p.onChange = onChange
+	p.measuring, p.scarce = probeQuantities(list)
+	for _, s := range list {
+		if !strings.HasSuffix(s.Name, ".drl") {
+			continue
+		}
+		if f := rule.ParseAmong(s.Name, s.Text, p.names); f.Loadable() { // RUL-11
+			p.rules = append(p.rules, p.compile(f.Rule, every))
+		}
+	}
+	p.jobs, p.lines, p.invariants = job.Of(list), rollout.Of(list), standingInvariants(list)
+	slices.Sort(p.names)
+	p.probes = probeChecks(p.checks)
+	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })
+	for _, r := range p.rules {
+		for i, e := range r.Events {
+			if slices.IndexFunc(r.Events, func(w rule.Word) bool { return w.Text == e.Text }) == i {
+				p.waiting[e.Text] = append(p.waiting[e.Text], r)
+			}
+			if strings.HasPrefix(e.Text, "@") && !slices.Contains(p.platform, e.Text) {
+				p.platform = append(p.platform, e.Text)
+			}
+			if d, ok := deadDelay(&r, e.Text); ok && !slices.Contains(p.delays, d) {
+				p.delays = append(p.delays, d)
+			}
+		}
+	}
+	return p
+}
+
+// deadDelay returns how long a machine must be silent before a rule reacts to an event; false for other events.
+func deadDelay(r *reaction.Rule, event string) (time.Duration, bool) {
+	if event == rule.MachineDead || event == rule.Problem && r.Effect == reaction.Repaired {
+		return rule.DeadAfter, true
+	}
+	return rule.DeadFor(event)
+}
+
+// compile adds to a rule what its commands do, and how often its events are checked.
+func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.Rule {
+	if r.Scale != nil {
+		return compileScale(r)
+	}
+	out := reaction.Rule{Rule: r, Scarce: p.scarce[r.Events[0].Text]}
+	if c, ok := rule.ConditionOf(r.Events[0].Text); ok {
+		out.Scarce = p.scarce[c.Event] || c.Below()
+	}
+	for _, e := range r.Events {
+		out.Period = max(out.Period, every[e.Text], p.addCondition(e.Text))
+	}
+	var all command.Effect
+	for _, c := range r.Commands {
+		if c.Text == rule.Repair {
+			out.Effect, out.Urgent = reaction.Repaired, true
+			return out
+		}
+		e := command.EffectOf(p.commands[c.Text], p.commands)
+		all = command.Effect{Adds: all.Adds || e.Adds, Removes: all.Removes || e.Removes, Machines: all.Machines || e.Machines}
+		out.Urgent = out.Urgent || e.Adds || e.Removes || command.Starts(p.commands[c.Text], p.commands)
+	}
+	out.Machines = all.Machines
+	switch {
+	case all.Adds && !all.Removes:
+		out.Effect = reaction.Grows
+	case all.Removes && !all.Adds:
+		out.Effect = reaction.Shrinks
+	}
+	return out
+}
+
+func (p *scripts) rule(name string) *reaction.Rule {
+	i := slices.IndexFunc(p.rules, func(r reaction.Rule) bool { return r.Name.Text == name })
+	if i < 0 {
+		return nil
+	}
+	return &p.rules[i]
+}
+
+// RulesAddMachines reports whether a rule among the files of an application can add machines.
+func RulesAddMachines(files []model.Script) bool {
+	return slices.ContainsFunc(parseScripts(files).rules, func(r reaction.Rule) bool { return r.Machines && r.Effect != reaction.Shrinks })
+}
+
+// ChangeScripts replaces the scripts of an application, unless that would end a job by a mistake in its file (SCH-3).
+func (x *Engine) ChangeScripts(list []model.Script) error {
+	valid := job.Of(list)
+	for _, s := range list {
+		id, is := job.IDOf(s.Name)
+		same := func(j job.Job) bool { return j.ID == id }
+		if is && slices.ContainsFunc(x.files().jobs, same) && !slices.ContainsFunc(valid, same) {
+			return i18n.Errorf("change the job %s: %s lacks a name, a command or a valid time; the job stays as it is", id, s.Name)
+		}
+	}
+	x.setScripts(list)
+	return nil
+}
+
+// setScripts replaces the scripts of an application. Commands that run continue as they were. A rule that does something else
+// now must be accepted again.
+func (x *Engine) setScripts(list []model.Script) {
+	before := x.files()
+	x.scripts, x.parsed = slices.Clone(list), nil
+	x.Host.Mark(Timed)
+	for _, old := range before.rules {
+		name := old.Name.Text
+		if now := x.files().rule(name); now != nil && x.rules.Accepted[name] && !now.Same(&old) {
+			delete(x.rules.Accepted, name)
+			delete(x.rules.Growth, name)
+			delete(x.rules.Scaling, name)
+			const text = "rule %s was rewritten and only observes (roboconf do accept rules %s)"
+			x.Host.Emit(Alarm{App: x.App, Text: i18n.Textf(text, name, name)})
+		}
+	}
+	x.forgetRemoved()
+	x.forgetResults()
+	x.rules.Forget(func(name, instance string) bool {
+		_, there := x.Tree.Find(instance)
+		return (instance == "" || there) && x.files().rule(name) != nil
+	})
+	x.Host.Mark(Shown)
+}
+
+// standingInvariants returns the invariants that also hold between rollouts: those without ages and percentages.
+func standingInvariants(list []model.Script) []rollout.Line {
+	return slices.DeleteFunc(rollout.Of(list), func(l rollout.Line) bool {
+		return !l.Kind.Invariant() || l.Aged() || l.Amount.Percent
+	})
+}

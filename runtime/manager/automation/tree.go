@@ -1,0 +1,117 @@
+package automation
+
+import (
+	"iter"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+// Tree gives the instances of an application by number. The scans are its own, because fleets are large.
+type Tree interface {
+	Find(path string) (i int32, there bool)
+	// At returns an instance as it is now. One that was removed has no Path.
+	At(i int32) Instance
+	Is(i int32, fact Fact) bool
+	// Roots returns the root instances, the oldest first.
+	Roots() []int32
+	// Below returns an instance with its descendants, breadth first.
+	Below(i int32) []int32
+	// Software returns the outermost software on a machine that is deployed or requested.
+	Software(i int32) []int32
+	// All yields the instances of a component, or with "" of all, by number.
+	All(component string) iter.Seq[int32]
+	Machines() iter.Seq2[int32, lifecycle.State]
+	// Count counts the instances of a component in some subtrees, without those that are being removed.
+	Count(component string, tops ...int32) int
+	// Troubled reports whether any instance has a problem, a failure or a missing import.
+	Troubled() bool
+	// Requested returns the paths with requests that are not answered yet.
+	Requested() map[string]bool
+}
+
+// Instance is an instance at one moment. It is valid until the next operation.
+type Instance struct {
+	Path, Component string
+	Parent          int32 // -1 for a root
+	Host            int32 // its machine; for a machine, itself
+	Children        []int32
+	Machine         bool
+	Dying           bool // it is deleted when nothing of it is deployed
+	State           lifecycle.State
+	Goal            lifecycle.State // the state that was requested last
+	Since           time.Time
+	Failure         *lifecycle.Failure
+	Readings        *Readings
+}
+
+// Fact is a property of an instance that is computed on demand.
+type Fact uint8
+
+// The facts about an instance.
+const (
+	Serving     Fact = iota // it is started, can be reached, gets requests, and is not about to stop
+	Reachable               // its agent has the model and answers
+	Pending                 // a request for it is not answered yet
+	Leaving                 // its stop or removal, or that of an instance above it, is under way
+	Drained                 // its exports are withdrawn for a stop
+	Withdrawn               // the exports of its machine are withdrawn, because it is silent
+	SetupFailed             // of its machine
+	Added                   // a command has created it
+)
+
+// Change is what has happened to an instance.
+type Change struct {
+	Path     string
+	From, To lifecycle.State
+	Created  bool
+	Failed   bool // it has a failure
+	Died     bool // its machine has ended by itself
+}
+
+func (n Instance) shouldRun() bool { return n.Goal == lifecycle.DeployedStarted }
+
+func (x *Engine) started(path string) bool {
+	i, there := x.Tree.Find(path)
+	return there && x.Tree.At(i).State == lifecycle.DeployedStarted
+}
+
+// subtree returns the instances from a path down, or with "" all, breadth first.
+func (x *Engine) subtree(path string) []int32 {
+	if i, there := x.Tree.Find(path); there {
+		return x.Tree.Below(i)
+	}
+	if path != "" {
+		return nil
+	}
+	all := slices.Clone(x.Tree.Roots())
+	for k := 0; k < len(all); k++ {
+		all = append(all, x.Tree.At(all[k]).Children...)
+	}
+	return all
+}
+
+// instancesOf yields the instances of exactly this component; none for "".
+func (x *Engine) instancesOf(component string) iter.Seq[int32] {
+	if component == "" {
+		return slices.Values([]int32{})
+	}
+	return x.Tree.All(component)
+}
+
+// allOf returns the paths of the instances of exactly this component, sorted.
+func (x *Engine) allOf(component string) (paths []string) {
+	for i := range x.instancesOf(component) {
+		paths = append(paths, x.Tree.At(i).Path)
+	}
+	slices.Sort(paths)
+	return paths
+}
+
+func (x *Engine) machineOf(path string) string {
+	if i, ok := x.Tree.Find(path); ok {
+		return x.Tree.At(x.Tree.At(i).Host).Path
+	}
+	return ""
+}

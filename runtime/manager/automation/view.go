@@ -1,0 +1,78 @@
+package automation
+
+import (
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/manager/reaction"
+	"github.com/roboconf/workbench/runtime/manager/schedule"
+	"github.com/roboconf/workbench/runtime/status"
+)
+
+// View returns the rules and commands of an application.
+func (x *Engine) View() status.Automation {
+	view := status.Automation{Scripts: x.scripts, Frozen: x.rules.Frozen, Limits: x.Limits}
+	view.Probes = x.probeStatuses(x.Now)
+	view.AlarmTexts = append(x.rules.Alarms(world{x}), x.lastingAlarms(view.Probes)...)
+	view.Alarms, view.Unrepaired = i18n.Strings(view.AlarmTexts), x.rules.SickAlarms(world{x})
+	rules := x.files().rules
+	for i := range rules {
+		view.Rules = append(view.Rules, x.ruleStatus(&rules[i], x.Now, world{x}))
+	}
+	for _, j := range x.scheduled() {
+		s := status.JobStatus{Name: j.Name, Command: j.Command, Times: j.Schedule.String(), Last: x.ran[j.ID]}
+		s.Suspended = slices.Contains(x.suspended, j.ID)
+		s.Next, _ = schedule.Next(j, x.Now)
+		s.Result = x.results[resultKey(status.FromSchedule, j.Name)].last
+		view.Jobs = append(view.Jobs, s)
+	}
+	for _, r := range x.runs {
+		c := status.CommandStatus{ID: r.id, Command: r.command, Origin: r.origin.String(), By: r.by, Started: r.begun}
+		if r.next < len(r.orders) {
+			c.Line = r.orders[r.next].text
+		}
+		view.Runs = append(view.Runs, c)
+	}
+	return view
+}
+
+func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.RuleStatus {
+	s := status.RuleStatus{Name: r.Name.Text, Any: r.Any, Accepted: x.rules.Accepted[r.Name.Text]}
+	s.Result = x.results[resultKey(status.FromRule, s.Name)].last
+	for _, e := range r.Events {
+		s.Events = append(s.Events, e.Text)
+	}
+	for _, c := range r.Commands {
+		s.Commands = append(s.Commands, c.Text)
+	}
+	instance := ""
+	for key, rec := range x.rules.Records { // the latest counts, so the order does not matter
+		name, of := reaction.Split(key)
+		if name != s.Name {
+			continue
+		}
+		if rec.Asks != "" {
+			if s.AskTexts == nil {
+				s.AskTexts = map[string]i18n.Text{}
+			}
+			s.AskTexts[of] = rec.Asks
+		}
+		if rec.Last.After(s.Last) {
+			s.Last, s.Observed = rec.Last, !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
+		}
+		if rec.Latest.After(s.Event) || rec.Latest.Equal(s.Event) && of < instance {
+			s.Event, instance = rec.Latest, of
+		}
+	}
+	if hold := x.rules.Holds(r, instance, now, w); !s.Event.IsZero() || hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
+		s.HoldText, s.Until = hold.Reason, hold.Until
+	}
+	if r.Scale != nil {
+		w.scaleStatus(r, &s)
+	}
+	if stopped := x.rules.Growth[s.Name].Stopped; stopped != "" {
+		s.AskTexts = map[string]i18n.Text{"": stopped}
+	}
+	return s.Completed()
+}
