@@ -73,7 +73,7 @@ func (e *Exercise) world(solution *model.Application, seed uint64) (w *simulator
 		Scripts: start.App.Scripts, Files: start.App.Instances,
 	})
 	if p.Conflict != nil {
-		return nil, []string{p.Conflict.Headline()}
+		return nil, []string{p.Conflict.Headline().String()}
 	}
 	w.Do(p.Rollout())
 	return w, nil

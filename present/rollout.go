@@ -2,8 +2,6 @@ package present
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -22,7 +20,7 @@ func Rollout(r status.RolloutStatus) i18n.Text {
 		progress = i18n.Textf("%d of %d steps done", r.Done, r.Steps)
 	}
 	if r.Reason != "" {
-		progress = i18n.Textf("%s (%s)", progress, r.Reason)
+		progress = i18n.Textf("%s (%s)", progress, r.ReasonText)
 	}
 	if r.Failed {
 		return i18n.Textf("[[rollout]]%s failed, %s", name, progress)
@@ -72,44 +70,39 @@ func RolloutProgress(r status.RolloutStatus) i18n.Text {
 
 // RolloutStage returns the progress of an open rollout, and its stage if it is at a gate.
 func RolloutStage(r status.RolloutStatus) i18n.Text {
-	return i18n.Join(": ", RolloutProgress(r), i18n.Pending(r.Stage))
+	return i18n.Join(": ", RolloutProgress(r), r.StageText)
 }
 
 // StageLabel describes the stage with an index, and says whether the rollout has passed it.
 func StageLabel(r status.RolloutStatus, index int) i18n.Text {
 	switch {
 	case index < r.Passed:
-		return i18n.Textf("passed: %s", r.Stages[index])
+		return i18n.Textf("passed: %s", r.StageTexts[index])
 	case index == r.Passed && r.Stage != "":
-		return i18n.Textf("at this gate: %s", r.Stages[index])
+		return i18n.Textf("at this gate: %s", r.StageTexts[index])
 	}
-	return i18n.Textf("to come: %s", r.Stages[index])
+	return i18n.Textf("to come: %s", r.StageTexts[index])
 }
 
 // Gate describes the gate that a rollout is at. clock formats a time.
 func Gate(r status.RolloutStatus, clock func(time.Time) string) i18n.Text {
 	if r.Until.IsZero() || r.State != status.RolloutRunning {
-		return i18n.Textf("at a gate: %s", r.Stage)
+		return i18n.Textf("at a gate: %s", r.StageText)
 	}
-	return i18n.Textf("at a gate until %s: %s", clock(r.Until), r.Stage)
-}
-
-// RolloutReason returns the reason of a rollout without its stage.
-func RolloutReason(r status.RolloutStatus) i18n.Text {
-	return i18n.Raw(strings.TrimPrefix(fmt.Sprint(r.Reason), fmt.Sprint(r.Stage)+": "))
+	return i18n.Textf("at a gate until %s: %s", clock(r.Until), r.StageText)
 }
 
 // RolloutWait returns what an open rollout waits for, and for how long unless now is zero.
 func RolloutWait(r status.RolloutStatus, now time.Time) i18n.Text {
 	switch {
 	case r.Failed, r.State != status.RolloutRunning:
-	case strings.HasSuffix(fmt.Sprint(r.Reason), "waits for promote"): // "promote" alone is the name of a lens
+	case r.Cause.Kind == status.CausePromotion: // "promote" alone is the name of a lens
 		return "waits until you promote it to the next stage"
 	case r.Until.After(now) && !now.IsZero():
 		left := rollout.Duration(r.Until.Sub(now).Round(time.Second))
-		return i18n.Textf("%s (%s)", RolloutReason(r), i18n.Textf("%s to go", left))
+		return i18n.Textf("%s (%s)", r.Detail(), i18n.Textf("%s to go", left))
 	}
-	return RolloutReason(r)
+	return r.Detail()
 }
 
 // RolloutTag returns the part of an instance in a rollout, such as "new w13" or "surge"; "" for none.
@@ -144,7 +137,7 @@ func RolloutAdvice(r status.RolloutStatus, command Command) i18n.Text {
 	}
 	abort := i18n.Textf("%s returns to the last good release", command("do", "abort rollout"))
 	if r.NoReturn != "" {
-		abort = i18n.Textf("it cannot be aborted any more: %s", r.NoReturn)
+		abort = i18n.Textf("it cannot be aborted any more: %s", r.NoReturnText)
 	} else if r.Returning {
 		abort = i18n.Textf(`%s returns without waiting for "at least"`, command("back", "--at-once"))
 	}

@@ -55,7 +55,7 @@ func (w *World) push(s scenario.Push) error {
 	recipes = append(recipes, madeUpRecipe(s.Component, w.asked))
 	p := plan.Make(plan.Want{App: w.files, Recipes: recipes, Start: true, Restart: true}, have)
 	if p.Conflict != nil {
-		return errors.New(p.Conflict.Headline())
+		return errors.New(p.Conflict.Headline().String())
 	}
 	w.audit.surge = p.Surge
 	r := p.Rollout()

@@ -80,14 +80,14 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 		at := fmt.Sprint(r.Stage, r.Begun) // the gates after two batches may have the same words
 		if r.ID == rolloutID && r.State == manager.RolloutRunning && r.Stage != "" && at != gate {
 			gate, waited = at, r.Reason
-			report(api.PartGate, i18n.Textf("rollout %d is at a gate: %s", r.ID, cmp.Or(r.Reason, r.Stage)))
+			report(api.PartGate, i18n.Textf("rollout %d is at a gate: %s", r.ID, cmp.Or(r.ReasonText, r.StageText)))
 		}
 		return r.ID != rolloutID || r.State != manager.RolloutRunning || r.Settling() && r.ID == 1 && r.Release <= 1
 	}
 	err := context.DeadlineExceeded
 	for errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		if r.Reason != waited && r.Reason != "" && !r.Settling() {
-			report(api.PartWaiting, i18n.Textf("rollout %d: %s", r.ID, r.Reason))
+			report(api.PartWaiting, i18n.Textf("rollout %d: %s", r.ID, r.ReasonText))
 		}
 		waited = r.Reason
 		within, cancel := context.WithTimeout(ctx, pollEvery)
@@ -105,9 +105,9 @@ func (s *Running) Follow(ctx context.Context, rolloutID int, progress func(api.A
 	case r.State == manager.RolloutDone, r.Settling():
 		return nil
 	case r.Refused:
-		return i18n.Errorf("%s", r.Reason)
+		return i18n.Errorf(r.ReasonText)
 	}
-	text := i18n.Pending(manager.RolloutChanged{Rollout: r}.Words())
+	text := r.Headline()
 	if len(r.Waiting) > 0 {
 		text = i18n.Textf("%s; not upgraded: %s", text, strings.Join(r.Waiting, ", "))
 	}

@@ -2,9 +2,9 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -17,8 +17,9 @@ import (
 
 // rerun is a job that runs again, because another exporter replaces the one that it has used.
 type rerun struct {
-	path, reason string
-	from, to     []exporter
+	path     string
+	reason   i18n.Text
+	from, to []exporter
 }
 
 // exporter is an instance that an importer gets a prefix from.
@@ -114,7 +115,7 @@ func (m *maker) rerunOf(path, component string) (r rerun, found bool) {
 			!slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.binding }) {
 			continue
 		}
-		r.reason = cmp.Or(r.reason, fmt.Sprintf("it gets %s from %s instead of %s", need.Prefix, to[0].path, from[0].path))
+		r.reason = cmp.Or(r.reason, i18n.Textf("it gets %s from %s instead of %s", need.Prefix, to[0].path, from[0].path))
 		r.path, r.from, r.to = path, append(r.from, from...), append(r.to, to...)
 	}
 	return r, r.path != ""
@@ -172,7 +173,7 @@ func (m *maker) startJobs() {
 				after, s.Gate = append(after, s.Number), true
 			}
 		}
-		m.start(r.path, r.reason+", so it runs again", after...)
+		m.start(r.path, i18n.Textf("%s, so it runs again", r.reason), after...)
 	}
 }
 

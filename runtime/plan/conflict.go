@@ -1,10 +1,9 @@
 package plan
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
@@ -12,7 +11,7 @@ import (
 // Conflict says why a change has no plan.
 type Conflict struct {
 	Lines   []rollout.Line // the fewest that no order keeps together; nil if the search gave up
-	Reasons []string
+	Reasons []i18n.Text
 	Cures   []Cure // the best first; each has a plan, which is not simulated yet
 
 	final bool // a job has run; no other line changes that
@@ -20,14 +19,14 @@ type Conflict struct {
 
 // Cure is another way to apply the same change.
 type Cure struct {
-	Text string // such as `add the line "surge Web by 1"`, or "push --at-once"
+	Text i18n.Text // such as `add the line "surge Web by 1"`, or "push --at-once"
 	Plan Plan
 	// AtOnce and Back are those of the Want of the plan, if no line changes.
 	AtOnce, Back bool
 }
 
 // Headline returns the first line of the message for users.
-func (c *Conflict) Headline() string {
+func (c *Conflict) Headline() i18n.Text {
 	if c.Lines == nil {
 		return "the search for a rollout gave up"
 	}
@@ -35,7 +34,7 @@ func (c *Conflict) Headline() string {
 	for k, l := range c.Lines {
 		cited[k] = l.Cite()
 	}
-	return "no rollout keeps " + strings.Join(cited, " and ")
+	return i18n.Textf("no rollout keeps %s", i18n.Join(" and ", i18n.RawAll(cited)...))
 }
 
 // written returns a line of the problem as the file has it.
@@ -60,8 +59,8 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 	}
 	if c.Lines == nil {
 		changing := slices.DeleteFunc(slices.Clone(o.groups), func(g *group) bool { return g.Change == search.Keep })
-		c.Reasons = []string{
-			fmt.Sprintf("%d groups of instances change, in too many possible orders; one of them may still work", len(changing)),
+		c.Reasons = []i18n.Text{
+			i18n.Textf("%d groups of instances change, in too many possible orders; one of them may still work", len(changing)),
 			"release fewer components at a time, or let fewer of them share a line",
 		}
 	}
@@ -69,43 +68,48 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 }
 
 // reasons explains what a line forbids.
-func (o *orderer) reasons(obstacle search.Obstacle) []string {
+func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
 	l, count := o.written(o.problem.Lines[obstacle.Line]), obstacle.Count
-	effect := map[rollout.Kind]string{
-		rollout.AtLeast:      fmt.Sprintf("only %d %s would serve", count.Serving, l.Subject),
-		rollout.AtMost:       fmt.Sprintf("%d %s would run", count.Running, l.Subject),
-		rollout.NeverWith:    fmt.Sprintf("%s and %s would run together", l.Subject, l.Other),
-		rollout.NeverWithout: fmt.Sprintf("%s would run without %s", l.Subject, l.Other),
+	effect := map[rollout.Kind]i18n.Text{
+		rollout.AtLeast:      i18n.Textf("only %d %s would serve", count.Serving, l.Subject),
+		rollout.AtMost:       i18n.Textf("%d %s would run", count.Running, l.Subject),
+		rollout.NeverWith:    i18n.Textf("%s and %s would run together", l.Subject, l.Other),
+		rollout.NeverWithout: i18n.Textf("%s would run without %s", l.Subject, l.Other),
 	}[l.Kind]
-	effect = strings.Replace(effect, "only 0 ", "no ", 1)
+	if l.Kind == rollout.AtLeast && count.Serving == 0 {
+		effect = i18n.Textf("no %s would serve", l.Subject)
+	}
 	if obstacle.AtEnd {
-		return []string{"after the change, " + effect}
+		return []i18n.Text{i18n.Textf("after the change, %s", effect)}
 	}
 	move := obstacle.Move
 	if move == nil {
-		return []string{fmt.Sprintf("%s can only run while %s serves", l.Subject, l.Other)}
+		return []i18n.Text{i18n.Textf("%s can only run while %s serves", l.Subject, l.Other)}
 	}
 	g := o.groups[move.Group]
 	u := g.units[move.From]
 	if move.Up {
-		return []string{fmt.Sprintf("if %s started with the new files, %s", u.after[0].path, effect)}
+		return []i18n.Text{i18n.Textf("if %s started with the new files, %s", u.after[0].path, effect)}
 	}
-	cause := u.top().path + " has changed and must stop"
+	cause := i18n.Textf("%s has changed and must stop", u.top().path)
 	if g.Change == search.Remove {
-		cause = u.top().path + " is removed"
+		cause = i18n.Textf("%s is removed", u.top().path)
 	}
-	effect = "then " + effect
+	effect = i18n.Textf("then %s", effect)
 	for _, a := range move.Stops {
 		if m := o.members[a.Member]; m.group != g && o.matches(m.example(), l.Subject) {
-			which := map[bool]string{true: "only", false: "last"}[g.Size == 1]
-			effect = fmt.Sprintf("it is the %s %s, so every %s stops", which, u.top().decl.Component, m.example().decl.Component)
+			format := i18n.Text("it is the last %s, so every %s stops")
+			if g.Size == 1 {
+				format = "it is the only %s, so every %s stops"
+			}
+			effect = i18n.Textf(format, u.top().decl.Component, m.example().decl.Component)
 		}
 	}
-	return append([]string{cause, effect}, o.notServing(l.Subject)...)
+	return append([]i18n.Text{cause, effect}, o.notServing(l.Subject)...)
 }
 
 // notServing names the instances of a subject that do not serve before the change.
-func (o *orderer) notServing(s rollout.Subject) []string {
+func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
 	var paths []string
 	for _, u := range o.units {
 		for _, p := range u.before {
@@ -117,7 +121,7 @@ func (o *orderer) notServing(s rollout.Subject) []string {
 	if paths == nil {
 		return nil
 	}
-	return []string{"not serving now: " + some(paths, "instance")}
+	return []i18n.Text{i18n.Textf("not serving now: %s", someInstances(paths))}
 }
 
 // irreversible returns a changed job among some instances, and the line that forbids the former release once the new job
@@ -163,8 +167,8 @@ func (o *orderer) noWayBack() *Conflict {
 	if l == nil {
 		return nil
 	}
-	return &Conflict{Lines: []rollout.Line{*l}, final: true, Reasons: []string{
-		"the job " + job + " has run with the later release, and nothing undoes a job",
+	return &Conflict{Lines: []rollout.Line{*l}, final: true, Reasons: []i18n.Text{
+		i18n.Textf("the job %s has run with the later release, and nothing undoes a job", job),
 		"push a corrected release; or restore the data, then push the former files",
 	}}
 }
@@ -174,7 +178,7 @@ func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cu
 	if c.final {
 		return nil
 	}
-	try := func(text string, lines []rollout.Line) {
+	try := func(text i18n.Text, lines []rollout.Line) {
 		if p := ordered(want, have, lines); p.Conflict == nil {
 			cures = append(cures, Cure{Text: text, Plan: p})
 		}
@@ -191,27 +195,27 @@ func (c *Conflict) cures(want Want, have Have, lines []rollout.Line) (cures []Cu
 		surged := func(other rollout.Line) bool { return isSurge(other) && other.Subject == l.Subject }
 		if l.Kind == rollout.AtLeast && !slices.ContainsFunc(lines, surged) {
 			surge := rollout.Line{File: l.File, Kind: rollout.Surge, Subject: l.Subject, Amount: rollout.Amount{N: 1}}
-			try(fmt.Sprintf(`add the line "%s"`, surge), append(slices.Clone(lines), surge))
+			try(i18n.Textf(`add the line "%s"`, surge), append(slices.Clone(lines), surge))
 		}
 		if at := slices.IndexFunc(lines, surged); l.Kind == rollout.AtMost && at >= 0 {
-			try("remove the line "+lines[at].Cite(), without(lines[at]))
+			try(i18n.Textf("remove the line %s", lines[at].Cite()), without(lines[at]))
 		}
 		looser := l
 		looser.Amount.N += map[rollout.Kind]int{rollout.AtLeast: -1, rollout.AtMost: 1}[l.Kind]
 		if looser.Amount.N > 0 && !l.Amount.Percent {
-			try(fmt.Sprintf(`change line %d to "%s"`, l.Number, looser), append(without(l), looser))
+			try(i18n.Textf(`change line %d to "%s"`, l.Number, looser), append(without(l), looser))
 		}
 	}
 	if !want.AtOnce {
 		want.AtOnce = true
 		if p := ordered(want, have, lines); p.Conflict == nil {
-			cures = append(cures, Cure{Text: command, Plan: p, AtOnce: true, Back: want.Back})
+			cures = append(cures, Cure{Text: i18n.Raw(command), Plan: p, AtOnce: true, Back: want.Back})
 		}
 		want.AtOnce = false
 	}
 	for _, l := range editable {
 		if cures == nil {
-			try("remove the line "+l.Cite(), without(l))
+			try(i18n.Textf("remove the line %s", l.Cite()), without(l))
 		}
 	}
 	return cures

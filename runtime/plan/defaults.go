@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -100,16 +101,16 @@ func (o *orderer) relievesLast(p part) bool {
 
 // awaited returns why the changes of its component wait for an instance that starts by itself; "" if they do not. A
 // version that broke one instance then does not reach the next before that one runs again.
-func (o *orderer) awaited(s *manager.Status) string {
-	waits := "; the others of " + s.Component + " wait until it runs"
+func (o *orderer) awaited(s *manager.Status) i18n.Text {
+	waits := i18n.Textf("the others of %s wait until it runs", s.Component)
 	succeedsAll := o.serving[s.Component] > 0 && o.staying[s.Component] == 0 && s.Failure == nil
 	switch {
 	case o.rolling[s.Component] == 0 && !succeedsAll || o.upgraded[s.Path]:
 	case !o.want.Live && !o.hasDefaults(s.Component) && (o.want.AtOnce || s.Failure != nil):
 	case retrying(*s):
-		return "it keeps failing" + waits
+		return i18n.Join("; ", "it keeps failing", waits)
 	case s.State == lifecycle.Starting || s.State == lifecycle.Deploying || s.Restarting:
-		return "it is starting" + waits
+		return i18n.Join("; ", "it is starting", waits)
 	}
 	return ""
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/agent"
@@ -203,7 +204,7 @@ func (z puzzle) check(chance *rand.Rand) (problem string) {
 	p := plan.Make(z.files(1), have(b, nil))
 	if c := p.Conflict; c != nil {
 		if z.solvable(c.Lines) {
-			return "there is an order, but " + c.Headline()
+			return i18n.Textf("there is an order, but %s", c.Headline()).String()
 		}
 		for set := range uint(1) << len(z.lines) {
 			var fewer []rollout.Line

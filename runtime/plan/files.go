@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -29,7 +30,7 @@ func withDeployedModes(want Want, have Have) []manager.Recipe {
 }
 
 // changeOf says how some of the changed files of a component have changed.
-func (m *maker) changeOf(component string, names []string) string {
+func (m *maker) changeOf(component string, names []string) i18n.Text {
 	var contents, modes, packs []string
 	for _, name := range names {
 		switch m.changeKinds[changedFile{component, name}] {
@@ -41,17 +42,17 @@ func (m *maker) changeOf(component string, names []string) string {
 			contents = append(contents, name)
 		}
 	}
-	var parts []string
+	var parts []i18n.Text
 	if contents != nil {
-		parts = append(parts, list(contents)+" changed")
+		parts = append(parts, i18n.Textf("%s changed", someFiles(contents)))
 	}
 	if packs != nil {
-		parts = append(parts, "files near "+some(packs, "place")+" changed")
+		parts = append(parts, i18n.Textf("files near %s changed", somePlaces(packs)))
 	}
 	if modes != nil {
-		parts = append(parts, "mode changed: "+list(modes))
+		parts = append(parts, i18n.Textf("mode changed: %s", someFiles(modes)))
 	}
-	return strings.Join(parts, "; ")
+	return i18n.Join("; ", parts...)
 }
 
 type changedFile struct{ component, name string }

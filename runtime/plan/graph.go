@@ -4,44 +4,45 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 )
 
 // changes describes the differences between two graphs; "" when they are equivalent. Positions, comments and order do
 // not matter.
-func changes(old, now *model.Graph) string {
+func changes(old, now *model.Graph) i18n.Text {
 	if old == now {
 		return ""
 	}
-	var words []string
+	var words []i18n.Text
 	for _, c := range now.Components() {
 		if was := old.Component(c.Name); was == nil {
-			words = append(words, c.Name+" is new")
+			words = append(words, i18n.Textf("%s is new", c.Name))
 		} else if what := componentChanges(was, c); what != "" {
-			words = append(words, c.Name+": "+what)
+			words = append(words, i18n.Textf("%s: %s", c.Name, what))
 		} else if old.Policy(c.Name) != now.Policy(c.Name) {
-			words = append(words, c.Name+": recipe.properties")
+			words = append(words, i18n.Textf("%s: %s", c.Name, "recipe.properties"))
 		}
 	}
 	for _, c := range old.Components() {
 		if now.Component(c.Name) == nil {
-			words = append(words, c.Name+" was removed")
+			words = append(words, i18n.Textf("%s was removed", c.Name))
 		}
 	}
 	for _, f := range now.Facets() {
 		if was := old.Facet(f.Name); was == nil {
-			words = append(words, "the facet "+f.Name+" is new")
+			words = append(words, i18n.Textf("the facet %s is new", f.Name))
 		} else if what := facetChanges(was, f); what != "" {
-			words = append(words, "the facet "+f.Name+": "+what)
+			words = append(words, i18n.Textf("the facet %s: %s", f.Name, what))
 		}
 	}
 	for _, f := range old.Facets() {
 		if now.Facet(f.Name) == nil {
-			words = append(words, "the facet "+f.Name+" was removed")
+			words = append(words, i18n.Textf("the facet %s was removed", f.Name))
 		}
 	}
-	slices.Sort(words)
-	return strings.Join(words, "; ")
+	slices.SortFunc(words, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
+	return i18n.Join("; ", words...)
 }
 
 func componentChanges(a, b *model.Component) string {

@@ -2,11 +2,11 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -107,7 +107,7 @@ type maker struct {
 	busy    map[string]bool // paths with a deployed instance, at the path or below
 	failed  map[string]bool // paths whose last start failed
 
-	graphChanges       string              // see changes
+	graphChanges       i18n.Text           // see changes
 	changedFiles       map[string][]string // see changedFiles
 	changeKinds        map[changedFile]changeKind
 	revalued           []revalued
@@ -127,16 +127,17 @@ type maker struct {
 
 // gone is an instance to remove.
 type gone struct {
-	path, reason string
-	old          *model.Instance
-	parent       *model.Component // in the new graph; nil for a root
+	path   string
+	reason i18n.Text
+	old    *model.Instance
+	parent *model.Component // in the new graph; nil for a root
 }
 
 // added is an instance to add. If it replaces another one, again is the state of that one.
 type added struct {
 	parent string
 	decl   *model.Instance
-	reason string
+	reason i18n.Text
 	again  lifecycle.State
 	takes  bool
 	gate   bool // see Step
@@ -152,7 +153,7 @@ func (m *maker) step(s Step, after ...int) int {
 	return s.Number
 }
 
-func (m *maker) refuse(kind Kind, path, text, reason string) {
+func (m *maker) refuse(kind Kind, path string, text, reason i18n.Text) {
 	m.refused = append(m.refused, Refusal{Kind: kind, Path: path, Text: text, Reason: reason})
 }
 
@@ -168,9 +169,10 @@ func (m *maker) create() {
 // applications depend on the rest.
 func (m *maker) descriptor() {
 	old, now := m.have.Descriptor, m.want.App.Descriptor
-	const again = "create the application again from its files"
+	const again i18n.Text = "create the application again from its files"
 	if old.Name != now.Name && old.Name != "" && m.have.Template.Name != now.Name { // it may have its own name
-		m.refuse(Rename, "", "change the name to "+now.Name, "the name of an application cannot change, it is "+old.Name+"; "+again)
+		m.refuse(Rename, "", i18n.Textf("change the name to %s", now.Name),
+			i18n.Textf("the name of an application cannot change, it is %s; %s", old.Name, again))
 	}
 	same := old.ExportsPrefix == now.ExportsPrefix && slices.EqualFunc(old.Exports, now.Exports, func(a, b model.Export) bool {
 		return a.Variable == b.Variable && a.Alias == b.Alias
@@ -232,7 +234,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 	stored := old
 	old = adopted(old, now)
 	another := m.another(path, old, now)
-	decl, settings := old, ""
+	decl, settings := old, i18n.Text("")
 	if another == "" {
 		decl, settings = m.ownValues(path, old, now, said)
 	}
@@ -246,7 +248,8 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 		decl.Data = now.Data
 		m.revalue(path, stored, decl)
 	case another == "" && settings != "" && machine && m.deployed(path):
-		m.refuse(Add, path, "change", settings+"; the settings of a deployed machine cannot change: undeploy it first")
+		m.refuse(Add, path, "[[step]]change",
+			i18n.Textf("%s; the settings of a deployed machine cannot change: undeploy it first", settings))
 		m.refused[len(m.refused)-1].Ports = publishedPorts(old) != publishedPorts(now)
 	case another != "" || settings != "":
 		reason := another
@@ -257,7 +260,7 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 			}
 		}
 		if extra := m.extra(path, old, now, said); extra != "" {
-			reason += "; " + extra + " is removed too"
+			reason = i18n.Join("; ", reason, i18n.Textf("%s is removed too", extra))
 		}
 		m.gone = append(m.gone, gone{path, reason, old, parent})
 		up := model.Parent(path)
@@ -309,9 +312,9 @@ func (m *maker) extra(path string, old, now, said *model.Instance) string {
 
 // another returns why an instance must be removed and added again, instead of only getting other values; "" if it
 // need not.
-func (m *maker) another(path string, old, now *model.Instance) string {
+func (m *maker) another(path string, old, now *model.Instance) i18n.Text {
 	if old.Component != now.Component {
-		return "was " + old.Component + ", is " + now.Component
+		return i18n.Textf("was %s, is %s", old.Component, now.Component)
 	}
 	before, after := m.have.Graph, m.want.App.Graph
 	was, is := before.Component(old.Component), after.Component(now.Component)
@@ -320,7 +323,7 @@ func (m *maker) another(path string, old, now *model.Instance) string {
 	}
 	switch a, b := before.Installer(was), after.Installer(is); {
 	case before.IsMachine(was) != after.IsMachine(is), a != b && m.deployed(path):
-		return fmt.Sprintf("the installer of %s was %s, is %s", now.Component, a, b)
+		return i18n.Textf("the installer of %s was %s, is %s", now.Component, a, b)
 	}
 	return ""
 }
@@ -337,12 +340,12 @@ func (m *maker) sameSettings(old, now *model.Instance) bool {
 
 // otherData describes how the data of an instance changed; "" if they did not. Channels do not count, because they have
 // no meaning for the manager.
-func otherData(old, now *model.Instance) string {
+func otherData(old, now *model.Instance) i18n.Text {
 	before, after := model.WithDockerNames(old.Data), model.WithDockerNames(now.Data)
 	if maps.Equal(before, after) {
 		return ""
 	}
-	return difference("the data ", namedLike(before, now.Data, old.Data), namedLike(after, now.Data, old.Data))
+	return difference("the data %s", namedLike(before, now.Data, old.Data), namedLike(after, now.Data, old.Data))
 }
 
 // publishedPorts returns the ports that the data of a machine publish.
@@ -391,7 +394,7 @@ func values(i *model.Instance) map[string]string {
 }
 
 // difference describes the first difference, without values, because they may be secrets.
-func difference(what string, before, after map[string]string) string {
+func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 	both := maps.Clone(before)
 	if both == nil {
 		both = map[string]string{}
@@ -402,11 +405,11 @@ func difference(what string, before, after map[string]string) string {
 		is, has := after[name]
 		switch {
 		case had && !has:
-			return what + name + " is no longer set"
+			return i18n.Textf("%s is no longer set", i18n.Textf(what, name))
 		case !had && has:
-			return what + name + " is set"
+			return i18n.Textf("%s is set", i18n.Textf(what, name))
 		case was != is:
-			return what + name + " changed"
+			return i18n.Textf("%s changed", i18n.Textf(what, name))
 		}
 	}
 	return ""

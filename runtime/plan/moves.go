@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -94,7 +94,8 @@ func (w *writer) changeModel() {
 				paths = append(paths, g.path)
 			}
 		})
-		w.say("remove " + some(paths, "instance") + ": " + w.gone[0].reason)
+		w.say(i18n.Textf("remove %s: %s", someInstances(paths), w.gone[0].reason))
+		w.drafts[len(w.drafts)-1].path = paths[0]
 	}
 	first := w.described()
 	w.batch(func() {
@@ -121,6 +122,10 @@ func (w *writer) changeModel() {
 	})
 	if first < len(w.steps) {
 		w.say(summary(w.steps[first:]))
+		d := &w.drafts[len(w.drafts)-1]
+		for _, s := range w.steps[first:] {
+			d.path = cmp.Or(d.path, s.Path)
+		}
 	}
 }
 
@@ -154,7 +159,7 @@ func (w *writer) move(move search.Move) {
 			w.removeUnits(g, units)
 		}
 		if move.Down && units[0].replaces {
-			w.phase(entry{verb: "undeploy", of: member{group: g}, reason: units[0].reason}, units, func() { w.undeployMachines(units) })
+			w.phase(entry{verb: verbUndeploy, of: member{group: g}, reason: units[0].reason}, units, func() { w.undeployMachines(units) })
 		}
 		added := move.Whole && g.Change == search.Add && len(units[0].added) > 0
 		if move.Up {
@@ -183,9 +188,9 @@ func (w *writer) count(actions []search.Action, sign int) {
 func (w *writer) stopMembers(actions []search.Action, cause *group) {
 	for _, a := range actions {
 		m := w.members[a.Member]
-		e := entry{verb: "stop", of: m, reason: cause.units[0].reason}
+		e := entry{verb: verbStop, of: m, reason: cause.units[0].reason}
 		if m.group != cause {
-			e.reason = "it depends on " + cause.units[0].top().path
+			e.reason = i18n.Textf("it depends on %s", cause.units[0].top().path)
 		}
 		if g := w.graphOf(m.example()); g.IsMachine(g.Component(m.example().decl.Component)) {
 			continue
@@ -201,13 +206,13 @@ func (w *writer) stopMembers(actions []search.Action, cause *group) {
 func (w *writer) startMembers(actions []search.Action, gate bool) {
 	for _, a := range actions {
 		m := w.members[a.Member]
-		e := entry{verb: "start", of: m}
+		e := entry{verb: verbStart, of: m}
 		upgrades := func(p part) bool { return m.after && !w.started[p.path] && (w.upgraded[p.path] || w.stale[p.path]) }
 		switch {
 		case !gate:
 			e.reason = "it will wait for an import"
 		case upgrades(m.in(m.group.units[a.From])):
-			e.verb = "upgrade and start"
+			e.verb = verbUpgradeAndStart
 		case m.group.Change == search.Add:
 			e.reason = m.group.units[0].reason
 		}
@@ -215,7 +220,7 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 			e.started = []part{m.example()}
 		}
 		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
-			p, reason := m.in(u), "what it needs runs again"
+			p, reason := m.in(u), i18n.Text("what it needs runs again")
 			if m.after && !w.started[p.path] {
 				reason = u.reason
 				if len(u.added) > 0 {
@@ -232,9 +237,9 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 }
 
 func (w *writer) restartUnits(g *group, units []*unit) {
-	verb := map[search.Change]string{search.Replace: "upgrade", search.Reload: "reload", search.Rerun: "run"}[g.Change]
+	verb := map[search.Change]verb{search.Replace: verbUpgrade, search.Reload: verbReload, search.Rerun: verbRun}[g.Change]
 	if g.Change == search.Rerun && w.want.Back { // the job only gets its former files
-		verb = "upgrade"
+		verb = verbUpgrade
 	}
 	e := entry{verb: verb, of: member{group: g}, reason: units[0].reason, started: units[0].after}
 	w.each(e, units, func(u *unit) {
@@ -253,7 +258,7 @@ func (w *writer) removeUnits(g *group, units []*unit) {
 				w.undeploy(u.gone[k])
 			}
 		})
-		e := entry{verb: "remove", of: member{g, false, at}, reason: first.reason}
+		e := entry{verb: verbRemove, of: member{g, false, at}, reason: first.reason}
 		w.each(e, units, func(u *unit) { w.drop(u.gone[k]) })
 	}
 }
@@ -261,7 +266,7 @@ func (w *writer) removeUnits(g *group, units []*unit) {
 func (w *writer) addUnits(g *group, units []*unit, start bool) {
 	for k, first := range units[0].added {
 		at := slices.IndexFunc(units[0].after, func(p part) bool { return p.path == first.path() })
-		e := entry{verb: "add", of: member{g, true, at}, reason: first.reason}
+		e := entry{verb: verbAdd, of: member{g, true, at}, reason: first.reason}
 		if start {
 			e.started = units[0].after
 		}
@@ -294,34 +299,35 @@ func (w *writer) finish(unresolved []int) {
 				w.step(Step{Kind: Undeploy, Path: op.Path, Reason: reason, Op: op})
 			}
 		})
-		w.each(entry{verb: "remove", of: member{g, true, 0}}, g.units, func(u *unit) {
+		w.each(entry{verb: verbRemove, of: member{g, true, 0}}, g.units, func(u *unit) {
 			op := manager.Remove{Path: u.top().path, Deferred: true}
 			w.step(Step{Kind: Remove, Path: op.Path, Reason: reason, Op: op})
 		})
 	}
 	if reason := changes(w.bridge, w.want.App.Graph); reason != "" {
 		w.step(Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: w.want.App.Graph}}, w.barrier()...)
-		w.say("change graph: " + reason)
+		w.say(i18n.Textf("change graph: %s", reason))
 	}
 }
 
 // summary describes the steps that change the model in one line.
-func summary(steps []Step) string {
-	var texts []string
+func summary(steps []Step) i18n.Text {
+	var texts []i18n.Text
 	for len(steps) > 0 {
 		s := steps[0]
 		var paths []string
 		for ; len(steps) > 0 && steps[0].Kind == s.Kind; steps = steps[1:] {
 			paths = append(paths, steps[0].Path)
 		}
-		switch s.Path = some(paths, "instance"); s.Kind {
+		what := i18n.Join(" ", s.Kind.Words(), someInstances(paths), s.Detail)
+		switch s.Kind {
 		case Scripts:
-			texts = append(texts, "change "+strings.TrimSuffix(s.Reason, " changed"))
+			texts = append(texts, i18n.Textf("change %s", someFiles(s.scripts)))
 		case Graph:
-			texts = append(texts, s.what().String()+" ("+s.Reason+")")
+			texts = append(texts, i18n.Textf("%s (%s)", what, s.Reason))
 		default:
-			texts = append(texts, s.what().String())
+			texts = append(texts, what)
 		}
 	}
-	return strings.Join(texts, "; ")
+	return i18n.Join("; ", texts...)
 }

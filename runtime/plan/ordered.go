@@ -133,7 +133,7 @@ func (o *orderer) solve() search.Result {
 		return result
 	}
 	o.warn("new instances start before %s has run again, because no other order keeps the invariants",
-		some(slices.Compact(slices.Sorted(slices.Values(jobs))), "job"))
+		someJobs(slices.Compact(slices.Sorted(slices.Values(jobs)))))
 	return search.Solve(&o.problem)
 }
 

@@ -12,8 +12,8 @@ import (
 // Phase is a run of steps that users see as one line, such as the upgrade of a group of equal instances.
 type Phase struct {
 	First, Last int // numbers of steps
-	Text        string
-	NoReturn    string // why the rollout cannot be aborted once this phase has begun; "" if it can
+	Text        i18n.Text
+	NoReturn    i18n.Text // why the rollout cannot be aborted once this phase has begun; "" if it can
 
 	path string // the first instance that Text names
 }
@@ -22,16 +22,44 @@ type Phase struct {
 type draft struct {
 	Phase
 	entries []entry // they take turns
-	gates   []string
+	gates   []i18n.Text
 }
 
 // entry says what is done to one member of a group.
 type entry struct {
-	verb, reason   string
+	verb           verb
+	reason         i18n.Text
 	of             member
 	started        []part // what it starts with the new version, in the first unit
 	paths          []string
 	batches, batch int // their number, and the size of the largest
+}
+
+// verb is what an entry does.
+type verb uint8
+
+const (
+	_ verb = iota
+	verbStop
+	verbStart
+	verbUpgradeAndStart
+	verbUpgrade
+	verbReload
+	verbRun
+	verbReplace
+	verbUndeploy
+	verbRemove
+	verbAdd
+)
+
+// Words returns the verb for users.
+func (v verb) Words() i18n.Text {
+	return [...]i18n.Text{
+		verbStop: "[[step]]stop", verbStart: "[[step]]start", verbUpgradeAndStart: "[[step]]upgrade and start",
+		verbUpgrade: "[[step]]upgrade", verbReload: "[[step]]reload", verbRun: "[[step]]run",
+		verbReplace: "[[step]]replace", verbUndeploy: "[[step]]undeploy", verbRemove: "[[step]]remove",
+		verbAdd: "[[step]]add",
+	}[v]
 }
 
 // described returns the number of the steps that belong to a phase.
@@ -43,12 +71,12 @@ func (w *writer) described() int {
 }
 
 // say makes a phase of the steps that have none.
-func (w *writer) say(text string) {
+func (w *writer) say(text i18n.Text) {
 	w.drafts = append(w.drafts, draft{Phase: Phase{First: w.described() + 1, Last: len(w.steps), Text: text}})
 }
 
 // remark adds a gate to the last phase.
-func (w *writer) remark(gate string) {
+func (w *writer) remark(gate i18n.Text) {
 	d := &w.drafts[len(w.drafts)-1]
 	if d.Last = len(w.steps); !slices.Contains(d.gates, gate) {
 		d.gates = append(d.gates, gate)
@@ -98,7 +126,7 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 	e.batches, e.batch = 1, len(units)
 	d.entries = []entry{e}
 	if job, l := w.irreversible(e.started); l != nil && !w.noReturn && !w.want.Back {
-		d.NoReturn, w.noReturn = fmt.Sprintf("nothing undoes the job %s, and %s forbids the way back", job, l.Cite()), true
+		d.NoReturn, w.noReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back", job, l.Cite()), true
 		w.steps[first].noReturn = d.NoReturn
 	}
 }
@@ -106,47 +134,50 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 func (w *writer) phases() (phases []Phase) {
 	for _, d := range w.drafts {
 		if len(d.entries) == 1 {
-			d.Text = d.entries[0].String()
+			d.Text = d.entries[0].words()
 		} else if d.entries != nil {
 			d.Text = inRounds(d.entries)
 		}
 		if d.entries != nil {
 			d.path = d.entries[0].paths[0]
 		}
-		if d.gates != nil {
-			d.Text += "; " + strings.Join(d.gates, ", ")
-			if d.entries != nil && d.entries[0].batches > 1 {
-				d.Text += " after each"
-			}
+		gates := i18n.Join(", ", d.gates...)
+		if gates != "" && d.entries != nil && d.entries[0].batches > 1 {
+			gates = i18n.Textf("%s after each", gates)
 		}
+		d.Text = i18n.Join("; ", d.Text, gates)
 		phases = append(phases, d.Phase)
 	}
 	return phases
 }
 
 // inRounds describes entries that take turns.
-func inRounds(entries []entry) string {
-	var texts []string
+func inRounds(entries []entry) i18n.Text {
+	var texts []i18n.Text
 	for _, e := range entries {
-		texts = append(texts, strings.TrimSuffix(fmt.Sprintf("%s %s (+%d)", e.verb, e.paths[0], len(e.paths)-1), " (+0)"))
+		paths := e.paths[0]
+		if others := len(e.paths) - 1; others > 0 {
+			paths += fmt.Sprintf(" (+%d)", others)
+		}
+		texts = append(texts, i18n.Textf("%s %s", e.verb, paths))
 	}
-	text := fmt.Sprintf("in %d rounds: %s: %s", entries[0].batches, strings.Join(texts, ", "), entries[0].reason)
-	return strings.TrimSuffix(text, ": ")
+	text := i18n.Textf("in %d rounds: %s", entries[0].batches, i18n.Join(", ", texts...))
+	return i18n.Join(": ", text, entries[0].reason)
 }
 
-func (e entry) String() string {
+func (e entry) words() i18n.Text {
 	const named = 3
-	text := strings.Join(e.paths, ", ")
+	text := i18n.Raw(strings.Join(e.paths, ", "))
 	if last := len(e.paths) - 1; last >= named {
-		text = fmt.Sprintf("%d %s, %s to %s", last+1, e.of.example().decl.Component, e.paths[0], e.paths[last])
+		text = i18n.Textf("%d %s, %s to %s", last+1, e.of.example().decl.Component, e.paths[0], e.paths[last])
 	}
 	switch {
 	case e.batch == 1 && len(e.paths) <= named:
-		text = strings.Join(e.paths, ", then ")
+		text = i18n.Join(", then ", i18n.RawAll(e.paths)...)
 	case e.batches > 1:
-		text += fmt.Sprintf(", %d at a time", e.batch)
+		text = i18n.Textf("%s, %d at a time", text, e.batch)
 	}
-	return strings.TrimSuffix(e.verb+" "+text+": "+e.reason, ": ")
+	return i18n.Join(": ", i18n.Textf("%s %s", e.verb, text), e.reason)
 }
 
 // phaseLines returns a numbered line for each phase.
@@ -154,7 +185,7 @@ func (p Plan) phaseLines() (lines []planline.Line) {
 	width := len(fmt.Sprint(len(p.Phases)))
 	for k, phase := range p.Phases {
 		if phase.NoReturn != "" {
-			phase.Text += " (point of no return)"
+			phase.Text = i18n.Textf("%s (point of no return)", phase.Text)
 		}
 		text := i18n.Textf("%s  %s", fmt.Sprintf("%-*d", width, k+1), phase.Text)
 		lines = append(lines, planline.Line{Kind: planline.Step, Path: phase.path, Text: text})

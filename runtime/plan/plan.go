@@ -85,22 +85,45 @@ const (
 	Watch                // wait at a gate
 )
 
-// String returns the kind as text for users.
-func (k Kind) String() string {
-	return [...]string{
-		"create application", "change description", "undeploy", "remove instance", "rename instance", "change graph", "change recipes", "change commands and rules", "update files", "move to",
-		"add instance", "start", "change values", "restart", "reload", "stop", "set weight", "watch",
-	}[k]
+// kinds has the name of each kind in the API, and its text for users.
+var kinds = [...]struct {
+	name  string
+	words i18n.Text
+}{
+	Create:   {"create application", "[[step]]create application"},
+	Describe: {"change description", "[[step]]change description"},
+	Undeploy: {"undeploy", "[[step]]undeploy"},
+	Remove:   {"remove instance", "[[step]]remove instance"},
+	Rename:   {"rename instance", "[[step]]rename instance"},
+	Graph:    {"change graph", "[[step]]change graph"},
+	Recipes:  {"change recipes", "[[step]]change recipes"},
+	Scripts:  {"change commands and rules", "[[step]]change commands and rules"},
+	Files:    {"update files", "[[step]]update files"},
+	Upgrade:  {"move to", "[[step]]move to"},
+	Add:      {"add instance", "[[step]]add instance"},
+	Start:    {"start", "[[step]]start"},
+	Values:   {"change values", "[[step]]change values"},
+	Restart:  {"restart", "[[step]]restart"},
+	Reload:   {"reload", "[[step]]reload"},
+	Stop:     {"stop", "[[step]]stop"},
+	Weigh:    {"set weight", "[[step]]set weight"},
+	Watch:    {"watch", "[[step]]watch"},
 }
+
+// String returns the name of the kind, for programs.
+func (k Kind) String() string { return kinds[k].name }
+
+// Words returns the kind for users.
+func (k Kind) Words() i18n.Text { return kinds[k].words }
 
 // Step is a step of a plan.
 type Step struct {
 	Number  int   // from 1
 	After   []int // numbers of the steps that must have had their effect
 	Kind    Kind
-	Path    string // of the instance; "" for the application
-	Detail  string // more text for users, such as the new name or the files
-	Reason  string
+	Path    string    // of the instance; "" for the application
+	Detail  i18n.Text // more text for users, such as the new name or the files
+	Reason  i18n.Text
 	Destroy bool       // the step ends something that runs, so it is counted separately (TG-131)
 	Gate    bool       // the step has its effect when the instance and everything below it is started; a Stop, stopped
 	Op      manager.Op // the operation for the manager; nil for none
@@ -109,7 +132,8 @@ type Step struct {
 	// Upgrade is what a Restart or a Reload does to an instance that keeps its version; UpToDate for others.
 	Upgrade message.Upgrade
 
-	noReturn string // see Phase
+	noReturn i18n.Text // see Phase
+	scripts  []string  // the files that a step of the kind Scripts changes
 }
 
 // Variable names a variable of the instances of a component.
@@ -118,13 +142,14 @@ type Variable struct{ Component, Name string }
 // Refusal is a change that is not possible in the current state of the application. Kind is that of the step that would
 // do it.
 type Refusal struct {
-	Kind               Kind
-	Path, Text, Reason string
-	Ports              bool // the change includes the published ports of a machine
+	Kind         Kind
+	Path         string
+	Text, Reason i18n.Text
+	Ports        bool // the change includes the published ports of a machine
 }
 
 // Change says what cannot be done, and to which instance.
-func (r Refusal) Change() i18n.Text { return i18n.Join(" ", i18n.Pending(r.Text), i18n.Raw(r.Path)) }
+func (r Refusal) Change() i18n.Text { return i18n.Join(" ", r.Text, i18n.Raw(r.Path)) }
 
 // Plan contains the steps for a change. The zero value means that nothing changed.
 type Plan struct {
@@ -177,7 +202,9 @@ func (p Plan) Destroys() int {
 func (p Plan) Rollout() manager.Rollout {
 	r := manager.Rollout{Steps: make([]manager.RolloutStep, len(p.Steps)), InPlace: p.inPlace, Order: p.order}
 	for k, s := range p.Steps {
-		r.Steps[k] = manager.RolloutStep{Op: s.Op, After: s.After, Gate: s.Gate, NoReturn: s.noReturn}
+		r.Steps[k] = manager.RolloutStep{
+			Op: s.Op, After: s.After, Gate: s.Gate, NoReturn: s.noReturn.String(), NoReturnText: s.noReturn,
+		}
 	}
 	return r
 }
@@ -188,12 +215,12 @@ func (p Plan) Notes() (notes []planline.Line) {
 	if len(p.Replaced) > 0 {
 		notes = append(notes, planline.Warningf(
 			"the undeploy recipe may delete the data of %s; with the file %s, changed values are applied in place",
-			some(p.Replaced, "instance"), model.RolloutFile))
+			someInstances(p.Replaced), model.RolloutFile))
 	}
 	if len(p.Outdated) > 0 {
 		notes = append(notes, planline.Warningf(
 			"outdated after this: %s; --restart upgrades in place, and so does an empty file %s",
-			some(p.Outdated, "instance"), model.RolloutFile))
+			someInstances(p.Outdated), model.RolloutFile))
 	}
 	for _, text := range p.warnings {
 		notes = append(notes, planline.Warningf(text))
@@ -214,11 +241,11 @@ func (p Plan) Lines() []planline.Line {
 	}
 	for _, s := range p.Steps {
 		if p.Phases == nil {
-			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)), s.after(), s.what(), i18n.Pending(s.Reason))
+			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)), s.after(), s.what(), s.Reason)
 		}
 	}
 	for _, r := range p.Refused {
-		row(planline.Warning, r.Path, "!", "", i18n.Textf("cannot %s", r.Change()), i18n.Pending(r.Reason))
+		row(planline.Warning, r.Path, "!", "", i18n.Textf("cannot %s", r.Change()), r.Reason)
 	}
 	for _, path := range p.Kept {
 		const reason = "added while the application ran, not in its files"
@@ -231,7 +258,7 @@ func (p Plan) Lines() []planline.Line {
 func (p Plan) String() string { return strings.Join(planline.Strings(p.Lines()), "\n") }
 
 func (s Step) what() i18n.Text {
-	return i18n.Join(" ", i18n.Pending(s.Kind.String()), i18n.Raw(s.Path), i18n.Pending(s.Detail))
+	return i18n.Join(" ", s.Kind.Words(), i18n.Raw(s.Path), s.Detail)
 }
 
 // after returns the steps that a step waits for: "after 2 and 3", "after 1 to 5"; "" for none.

@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/rollout"
@@ -13,7 +14,7 @@ import (
 
 // Replacement says that a machine has to be undeployed and created again. Its instances stay in the model.
 type Replacement struct {
-	Reason string
+	Reason i18n.Text
 	// Stateless means that a second machine can run beside it, because it has no volume and no fixed port.
 	Stateless bool
 }
@@ -72,7 +73,7 @@ func onlyFollowed(g *model.Graph, component string, count map[string]int) (impor
 
 // replaceUnits writes the replacement of machines as one phase. starts are those of their instances.
 func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
-	e := entry{verb: "replace", of: member{group: g}, reason: units[0].reason, started: units[0].after}
+	e := entry{verb: verbReplace, of: member{group: g}, reason: units[0].reason, started: units[0].after}
 	w.phase(e, units, func() {
 		w.undeployMachines(units)
 		for _, a := range starts {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -13,20 +14,35 @@ import (
 
 // The details of a Restart.
 const (
-	withValues    = "with new values"
-	withRecipes   = "with new recipes"
-	withImports   = "with its present imports"
-	withDeploy    = "and deploy it again"
-	withTemplates = "with new templates"
-	withFiles     = "with new files"
+	_ restartDetail = iota
+	withValues
+	withRecipes
+	withImports
+	withDeploy
+	withTemplates
+	withFiles
 )
+
+// restartDetail is what a restart or a reload brings to its instance.
+type restartDetail uint8
+
+var restartDetails = [...]i18n.Text{
+	withValues:    "with new values",
+	withRecipes:   "with new recipes",
+	withImports:   "with its present imports",
+	withDeploy:    "and deploy it again",
+	withTemplates: "with new templates",
+	withFiles:     "with new files",
+}
 
 // restart is an instance that is stopped and started in place, with the software on it.
 type restart struct {
-	path, detail, reason string
-	old                  *model.Instance
-	changed              []Variable      // see Step
-	upgrade              message.Upgrade // see Step
+	path    string
+	detail  restartDetail
+	reason  i18n.Text
+	old     *model.Instance
+	changed []Variable      // see Step
+	upgrade message.Upgrade // see Step
 }
 
 // restartFinder finds the instances that stay, but run with other values or recipes than the files have.
@@ -85,7 +101,7 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 				top := f.covering(path)
 				top.changed = append(top.changed, r.changed...)
 				if r.upgrade == message.Redeploy {
-					top.reason += "; " + path + " is deployed again"
+					top.reason = i18n.Join("; ", top.reason, i18n.Textf("%s is deployed again", path))
 				}
 			case stops:
 				f.restarts, f.restartAt[path] = append(f.restarts, r), true
@@ -187,21 +203,21 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 	files := slices.DeleteFunc(slices.Clone(f.changedFiles[r.old.Component]), manager.IsProbeFile)
 	switch {
 	case len(files) > 0 && values:
-		r.reason = f.changeOf(r.old.Component, files) + "; " + r.reason
+		r.reason = i18n.Textf("%s; %s", f.changeOf(r.old.Component, files), r.reason)
 	case len(files) > 0:
 		r.reason = f.changeOf(r.old.Component, files)
 	case values:
 	case f.decls[r.path] != nil:
 		r.detail, r.reason = withValues, cmp.Or(otherData(r.old, f.decls[r.path]), "its values changed")
 	case f.status[r.path].Upgrade == message.UpToDate && f.graphChanges != "":
-		r.reason = "the definition of " + r.old.Component + " changed"
+		r.reason = i18n.Textf("the definition of %s changed", r.old.Component)
 	default:
 		r.reason = "it runs an earlier version"
 	}
 }
 
 // otherValues describes how the values of an instance differ from those that it was started with; "" if they do not.
-func (f restartFinder) otherValues(path string, i *model.Instance) (reason string, changed []Variable) {
+func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.Text, changed []Variable) {
 	g := f.want.App.Graph
 	was, is := message.ValuesOf(f.have.Graph, path, f.present), message.ValuesOf(g, path, f.wanted)
 	started := f.outdated[path]
@@ -221,11 +237,11 @@ func (f restartFinder) otherValues(path string, i *model.Instance) (reason strin
 	}
 	switch ofMachine := differing(was.Machine, is.Machine); {
 	case len(own) > 0:
-		return "the value of " + own[0] + " changed", changed
+		return i18n.Textf("the value of %s changed", own[0]), changed
 	case len(ofMachine) > 0:
-		return "the value of " + ofMachine[0] + " changed", nil
+		return i18n.Textf("the value of %s changed", ofMachine[0]), nil
 	case len(drawn) > 0:
-		return "the value of " + drawn[0] + " changed", nil
+		return i18n.Textf("the value of %s changed", drawn[0]), nil
 	}
 	return "it still runs with former values", nil
 }
@@ -263,7 +279,7 @@ func (m *maker) restarted(path string) bool {
 
 func (m *maker) upgradeStep(r restart) Step {
 	s := Step{
-		Kind: Restart, Path: r.path, Detail: r.detail, Reason: r.reason, Destroy: true, Gate: true,
+		Kind: Restart, Path: r.path, Detail: restartDetails[r.detail], Reason: r.reason, Destroy: true, Gate: true,
 		Op: manager.Restart{Path: r.path}, Changed: r.changed, Upgrade: r.upgrade,
 	}
 	if !m.restartAt[r.path] {

@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"fmt"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -204,9 +204,9 @@ func (w *writer) setWeights(s *strategy, next weights) {
 }
 
 func (w *writer) weigh(op manager.Weigh) {
-	detail := fmt.Sprintf("of %s to %d", op.Subject, op.Weight)
+	detail := i18n.Textf("of %s to %d", op.Subject, op.Weight)
 	if op.Reset {
-		detail = fmt.Sprintf("of %s to its own", op.Subject)
+		detail = i18n.Textf("of %s to its own", op.Subject)
 	}
 	w.step(Step{Kind: Weigh, Detail: detail, Reason: "its share of the requests changes", Op: op}, w.barrier()...)
 }
@@ -226,17 +226,17 @@ func (w *writer) writeStages(s *strategy) (some bool) {
 			s.passed++
 		}
 		w.weighStage(s)
-		share := fmt.Sprintf("on %d of %d instances", news, olds+news)
+		share := i18n.Textf("new %s on %d of %d instances", s.gate.Type, news, olds+news)
 		if s.weights != (weights{}) {
 			part := float64(s.weights.new * news)
-			share = fmt.Sprintf("at %.0f%%", 100*part/(part+float64(s.weights.old*olds)))
+			share = i18n.Textf("new %s at %.0f%%", s.gate.Type, 100*part/(part+float64(s.weights.old*olds)))
 		}
 		s.passed++
-		stage := fmt.Sprintf("new %s %s, stage %d of %d", s.gate.Type, share, s.passed, len(s.stages))
+		stage := i18n.Textf("%s, stage %d of %d", share, s.passed, len(s.stages))
 		if w.watch(s, stage); s.passed == len(s.stages) {
 			w.setWeights(s, weights{})
 		}
-		w.say(stage + ": " + s.condition())
+		w.say(i18n.Textf("%s: %s", stage, s.condition()))
 	}
 	return some
 }
@@ -245,21 +245,24 @@ func (w *writer) writeStages(s *strategy) (some bool) {
 func (w *writer) writeGates(s *strategy) {
 	if !w.writeStages(s) && s.gate.For > 0 {
 		typ := s.gate.Type
-		w.watch(s, fmt.Sprintf("new %s on %d of %d instances", typ, w.running[newOf(typ)], w.running[rollout.Subject{Type: typ}]))
+		w.watch(s, i18n.Textf("new %s on %d of %d instances", typ, w.running[newOf(typ)], w.running[rollout.Subject{Type: typ}]))
 		w.remark(s.condition())
 	}
 }
 
-func (w *writer) watch(s *strategy, stage string) {
+func (w *writer) watch(s *strategy, stage i18n.Text) {
 	op := s.gate
-	op.Stage = stage
+	op.Stage, op.StageText = stage.String(), stage
 	w.step(Step{Kind: Watch, Detail: stage, Reason: s.condition(), Op: op}, w.barrier()...)
 }
 
 // condition says what the gate waits for.
-func (s *strategy) condition() string {
+func (s *strategy) condition() i18n.Text {
 	if s.gate.For == 0 {
 		return "wait for promote"
 	}
-	return strings.TrimSuffix("watch "+rollout.Duration(s.gate.For)+" for "+strings.Join(s.gate.Events, ", "), " for ")
+	if len(s.gate.Events) == 0 {
+		return i18n.Textf("watch %s", rollout.Duration(s.gate.For))
+	}
+	return i18n.Textf("watch %s for %s", rollout.Duration(s.gate.For), strings.Join(s.gate.Events, ", "))
 }

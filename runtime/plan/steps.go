@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -41,12 +42,12 @@ func (m *maker) rename() {
 		switch {
 		case !m.alike(g.old, n.decl):
 		case m.machineDeployed(g.path):
-			g.reason = "renamed to " + n.decl.Name + ": a name cannot change while its machine is deployed"
-			n.reason = "was " + g.path
+			g.reason = i18n.Textf("renamed to %s: a name cannot change while its machine is deployed", n.decl.Name)
+			n.reason = i18n.Textf("was %s", g.path)
 			n.again, n.takes = m.state[g.path], true
 		case m.fitsBelow(g.parent, g.old):
 			m.step(Step{
-				Kind: Rename, Path: g.path, Detail: "to " + n.decl.Name, Reason: "only the name changed",
+				Kind: Rename, Path: g.path, Detail: i18n.Textf("to %s", n.decl.Name), Reason: "only the name changed",
 				Op: manager.Rename{Path: g.path, Name: n.decl.Name},
 			})
 			goneDone, newDone = append(goneDone, p[0][0]), append(newDone, p[1][0])
@@ -135,7 +136,7 @@ func (m *maker) undeploy(g gone, after ...int) []int {
 		default:
 			reason := g.reason
 			if state == lifecycle.Problem {
-				reason += "; its agent does not answer, so no stop or undeploy recipe runs"
+				reason = i18n.Join("; ", reason, "its agent does not answer, so no stop or undeploy recipe runs")
 			}
 			after = []int{m.step(Step{
 				Kind: Undeploy, Path: path, Reason: reason, Destroy: true,
@@ -219,9 +220,9 @@ func (m *maker) recipes() {
 		return
 	}
 	changed := m.changedFiles
-	detail := ""
+	var detail i18n.Text
 	if components := slices.Sorted(maps.Keys(changed)); len(components) > 0 {
-		detail = "of " + strings.Join(components, ", ")
+		detail = i18n.Textf("of %s", strings.Join(components, ", "))
 	}
 	k := m.step(Step{Kind: Recipes, Detail: detail, Reason: "files changed", Op: manager.SetRecipes{Recipes: m.want.Recipes}}, m.before...)
 	m.before = append(m.before, k)
@@ -230,18 +231,18 @@ func (m *maker) recipes() {
 		if len(files) == 0 || m.state[path] == lifecycle.NotDeployed || m.goes(path) {
 			continue
 		}
-		what := ": used by its next recipe, without a restart"
+		what := i18n.Text("used by its next recipe, without a restart")
 		switch {
 		case m.inPlace(i.Component) && (!onlyProbes(files) || m.upgraded[path]):
 			continue // it gets them with its upgrade
 		case m.failed[path]:
-			what = ": its failed start is tried again"
+			what = "its failed start is tried again"
 		case m.restarted(path):
-			what = ": used by its restart"
+			what = "used by its restart"
 		case onlyProbes(files):
-			what = ": its probes change, without a restart"
+			what = "its probes change, without a restart"
 		}
-		m.step(Step{Kind: Files, Path: path, Reason: m.changeOf(i.Component, files) + what}, k)
+		m.step(Step{Kind: Files, Path: path, Reason: i18n.Textf("%s: %s", m.changeOf(i.Component, files), what)}, k)
 	}
 }
 
@@ -269,7 +270,10 @@ func (m *maker) scripts() {
 		}
 	}
 	if len(changed) > 0 {
-		m.step(Step{Kind: Scripts, Reason: list(changed) + " changed", Op: manager.SetScripts{Scripts: m.want.App.Scripts}}, m.before...)
+		m.step(Step{
+			Kind: Scripts, Reason: i18n.Textf("%s changed", someFiles(changed)), scripts: changed,
+			Op: manager.SetScripts{Scripts: m.want.App.Scripts},
+		}, m.before...)
 	}
 }
 
@@ -281,10 +285,14 @@ func (m *maker) upgrade() {
 		return
 	}
 	if len(m.refused) > 0 {
-		m.refuse(Upgrade, "", "move to "+now.String(), "some of its changes are not possible, so the version stays "+old.String())
+		m.refuse(Upgrade, "", i18n.Textf("move to %s", now.String()),
+			i18n.Textf("some of its changes are not possible, so the version stays %s", old.String()))
 		return
 	}
-	k := m.step(Step{Kind: Upgrade, Detail: now.String(), Reason: "it was made from " + old.String(), Op: manager.Upgrade{Template: now}}, m.before...)
+	k := m.step(Step{
+		Kind: Upgrade, Detail: i18n.Raw(now.String()), Reason: i18n.Textf("it was made from %s", old.String()),
+		Op: manager.Upgrade{Template: now},
+	}, m.before...)
 	m.before = append(m.before, k)
 }
 
@@ -296,20 +304,6 @@ func (m *maker) goes(path string) bool {
 		}
 	}
 	return false
-}
-
-func list(files []string) string { return some(files, "file") }
-
-// some returns the first names, and how many more things there are.
-func some(names []string, thing string) string {
-	const shown = 3
-	if len(names) == shown+1 {
-		return strings.Join(names[:shown], ", ") + ", 1 more " + thing
-	}
-	if len(names) > shown {
-		return strings.Join(names[:shown], ", ") + ", " + strconv.Itoa(len(names)-shown) + " more " + thing + "s"
-	}
-	return strings.Join(names, ", ")
 }
 
 // add adds an instance and starts it if necessary.
@@ -330,7 +324,7 @@ func (m *maker) add(n added) {
 			Op: manager.Request{Path: n.path(), State: lifecycle.DeployedStopped},
 		}, k)
 	case n.takes && n.again != lifecycle.NotDeployed && n.again != lifecycle.Undeploying:
-		m.start(n.path(), "it was "+n.again.Word()+" before", k)
+		m.start(n.path(), i18n.Textf("it was %s before", n.again.Words()), k)
 		m.steps[len(m.steps)-1].Gate = n.gate
 	case !n.takes && m.want.Start && (n.parent == "" || m.hosted(n.parent)):
 		m.start(n.path(), "new instances are started", k)
@@ -365,7 +359,7 @@ func (m *maker) isMachine(i *model.Instance) bool {
 	return m.have.Graph.IsMachine(m.have.Graph.Component(i.Component))
 }
 
-func (m *maker) start(path, reason string, after ...int) {
+func (m *maker) start(path string, reason i18n.Text, after ...int) {
 	m.step(Step{Kind: Start, Path: path, Reason: reason, Op: manager.DeployAndStart{Path: path}}, after...)
 }
 

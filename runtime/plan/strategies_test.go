@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
@@ -138,9 +139,9 @@ func TestPlansOfStrategies(t *testing.T) {
 		p := s.push(w)
 		lines := planline.Strings(append(p.Notes(), p.Lines()...))
 		if c := p.Conflict; c != nil {
-			lines = append([]string{c.Headline()}, c.Reasons...)
+			lines = append([]string{c.Headline().String()}, i18n.Strings(c.Reasons)...)
 			for _, cure := range c.Cures {
-				lines = append(lines, "cure: "+cure.Text)
+				lines = append(lines, i18n.Textf("cure: %s", cure.Text).String())
 			}
 		} else {
 			for s.Advance(time.Minute); s.rollout().Stage != ""; s.Advance(time.Minute) {

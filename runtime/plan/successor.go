@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
@@ -43,7 +44,7 @@ func (o *orderer) addSuccessors() {
 		decl.Name = model.FreeName(original.Name+"-surge", func(name string) bool {
 			return o.status[parent+"/"+name] != nil || model.Find(files, parent+"/"+name) != nil
 		})
-		reason := "it serves while " + p.path + " restarts"
+		reason := i18n.Textf("it serves while %s restarts", p.path)
 		o.newUnit(unit{surgeOf: p.path, reason: reason}).add(added{parent: parent, decl: &decl, reason: reason})
 	}
 }

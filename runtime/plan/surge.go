@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/plan/search"
@@ -45,7 +46,7 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 			return taken[name] || files[name] != nil || o.status["/"+name] != nil
 		})
 		taken[decl.Name] = true
-		u := o.newUnit(unit{surgeOf: "/" + original.Name, reason: l.String()})
+		u := o.newUnit(unit{surgeOf: "/" + original.Name, reason: i18n.Raw(l.String())})
 		u.add(added{decl: decl, reason: u.reason})
 		instances += o.countIn(u.after, l.Subject)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -18,7 +19,7 @@ type unit struct {
 	restart       *restart
 	gone          []gone
 	added         []added
-	reason        string
+	reason        i18n.Text
 	keeps         bool
 	replaces      bool   // its machine is undeployed and created again
 	first         bool   // it stops before the model changes

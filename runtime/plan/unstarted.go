@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -11,26 +12,26 @@ import (
 
 // Unstarted returns why a start must be requested for an instance; "" when it is started or will start by itself. An
 // instance that is being stopped or undeployed needs a request too.
-func Unstarted(s manager.Status) string {
+func Unstarted(s manager.Status) i18n.Text {
 	failed := s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
 	switch s.State {
 	case lifecycle.NotDeployed, lifecycle.DeployedStopped:
 		switch {
 		case s.Failure == nil:
-			return "it is " + s.State.Word()
+			return i18n.Textf("it is %s", s.State.Words())
 		case !s.Failure.Next.IsZero():
 			return "" // it is tried again automatically
 		}
-		return "it is " + s.State.Word() + " after a failure (" + s.Failure.String() + ")"
+		return i18n.Textf("it is %s after a failure (%s)", s.State.Words(), s.Failure.Words())
 	case lifecycle.Stopping, lifecycle.Undeploying:
-		return "it is " + s.State.Word() + ": it starts after that"
+		return i18n.Textf("it is %s: it starts after that", s.State.Words())
 	case lifecycle.Unresolved, lifecycle.WaitingForAncestor:
 		if failed && s.Failure.Next.IsZero() {
-			return "its start failed (" + s.Failure.String() + ")"
+			return i18n.Textf("its start failed (%s)", s.Failure.Words())
 		}
 	case lifecycle.Problem:
 		if s.SetupFailed && s.Failure != nil {
-			return "its set-up failed (" + s.Failure.Message + ")"
+			return i18n.Textf("its set-up failed (%s)", s.Failure.Message)
 		}
 		return "its agent does not answer"
 	}
@@ -68,7 +69,7 @@ func (m *maker) resume() (unchanged int) {
 		case m.want.Resume && reason != "":
 			m.start(s.Path, reason, added...)
 		case m.want.Resume && m.holdsUpRestarts(s):
-			m.start(s.Path, "it keeps failing; the others of "+s.Component+" wait until it runs")
+			m.start(s.Path, i18n.Textf("it keeps failing; the others of %s wait until it runs", s.Component))
 		case !m.restarted(s.Path) && !m.upgraded[s.Path]:
 			unchanged++
 		}

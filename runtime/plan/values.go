@@ -6,27 +6,29 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // revalued is an instance that stays, with other overrides.
 type revalued struct {
-	path, reason string
-	decl         *model.Instance
-	withData     bool
+	path     string
+	reason   i18n.Text
+	decl     *model.Instance
+	withData bool
 }
 
 // ownValues compares the overrides of an instance with those in the files. If they change what the instance ends up
 // with, it returns why the instance is replaced. Otherwise it returns the declaration that the manager should have.
-func (m *maker) ownValues(path string, old, now, said *model.Instance) (decl *model.Instance, replace string) {
+func (m *maker) ownValues(path string, old, now, said *model.Instance) (decl *model.Instance, replace i18n.Text) {
 	if len(old.Overrides)+len(now.Overrides) == 0 {
 		return old, ""
 	}
 	if said != nil { // only the former files tell a port that was fixed from one that was drawn
 		for _, name := range m.randoms(now) {
 			if port(said, name) != "" && port(now, name) == "" {
-				return old, "the value of " + name + " is no longer set"
+				return old, i18n.Textf("the value of %s is no longer set", name)
 			}
 		}
 	}
@@ -40,7 +42,7 @@ func (m *maker) ownValues(path string, old, now, said *model.Instance) (decl *mo
 	random := m.randoms(now) // the manager may refuse such a port, which must not undeploy anything
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(is)), slices.Sorted(maps.Keys(byGraph))) {
 		if is[name] != was[name] && is[name] != byGraph[name] && !slices.Contains(random, name) {
-			return old, difference("the value of ", values(untouched), values(decl))
+			return old, difference("the value of %s", values(untouched), values(decl))
 		}
 	}
 	return decl, ""
@@ -133,7 +135,7 @@ func (m *maker) revalue(path string, old, decl *model.Instance) {
 		return
 	}
 	data := otherData(old, decl)
-	if reason := cmp.Or(difference("the value of ", values(old), values(decl)), data); reason != "" {
+	if reason := cmp.Or(difference("the value of %s", values(old), values(decl)), data); reason != "" {
 		m.revalued = append(m.revalued, revalued{path, reason, decl, data != ""})
 	}
 }

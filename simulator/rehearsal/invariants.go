@@ -2,7 +2,6 @@ package rehearsal
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -43,7 +42,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 			}
 			at := slices.IndexFunc(causes, func(p property.Presence) bool { return c.concerns(l, p.Component) })
 			if found[k] = at >= 0; found[k] {
-				v := api.Violation{Invariant: i18n.Pending(l.Cite()), Number: shownNumber(x.plan, m.begun), Path: causes[at].Path}
+				v := api.Violation{Invariant: i18n.Raw(l.Cite()), Number: shownNumber(x.plan, m.begun), Path: causes[at].Path}
 				list = append(list, v)
 			}
 		}
@@ -65,16 +64,18 @@ func isViolated(r *api.Rehearsal, cited string) bool {
 }
 
 // holding describes the invariants that held at the start, and that no step has broken.
-func holding(r *api.Rehearsal, lines []rollout.Line) (texts []string) {
+func holding(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
 	for _, l := range lines {
 		switch {
-		case isViolated(r, l.Cite()) || slices.Contains(r.BrokenBefore, i18n.Pending(l.Cite())):
+		case isViolated(r, l.Cite()) || slices.Contains(r.BrokenBefore, i18n.Raw(l.Cite())):
 		case l.Kind == rollout.AtLeast:
-			texts = append(texts, fmt.Sprintf("never fewer than %s %s", l.Amount, l.Subject))
+			texts = append(texts, i18n.Textf("never fewer than %s %s", l.Amount, l.Subject))
 		case l.Kind == rollout.AtMost:
-			texts = append(texts, fmt.Sprintf("never more than %s %s", l.Amount, l.Subject))
+			texts = append(texts, i18n.Textf("never more than %s %s", l.Amount, l.Subject))
+		case l.Kind == rollout.NeverWith:
+			texts = append(texts, i18n.Textf("never %s with %s", l.Subject, l.Other))
 		default:
-			texts = append(texts, l.String())
+			texts = append(texts, i18n.Textf("never %s without %s", l.Subject, l.Other))
 		}
 	}
 	return texts

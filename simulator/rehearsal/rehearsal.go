@@ -165,7 +165,7 @@ func (r *result) addPhases() {
 		})
 	}
 	if end := x.Rollout(); end.State != manager.RolloutDone {
-		r.Unfinished = i18n.Pending(cmp.Or(end.Reason, "the manager refuses it"))
+		r.Unfinished = i18n.Pending(cmp.Or(end.ReasonText, "the manager refuses it"))
 	}
 	r.Promotions = x.promotions
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -111,7 +112,7 @@ func (s *Session) returnIfAborted() {
 	s.returned = r.ID
 	p := s.plan(plan.Want{App: former, Back: true, Restart: true})
 	if p.Conflict != nil {
-		s.doing = doing{want: s.app, err: errors.New("no way back: " + p.Conflict.Headline())}
+		s.doing = doing{want: s.app, err: i18n.Errorf("no way back: %s", p.Conflict.Headline())}
 		return
 	}
 	text := cmp.Or(s.compared.want, s.app)

@@ -305,7 +305,7 @@ func words(p plan.Plan) string {
 		all = append(all, text)
 	}
 	for _, r := range p.Refused {
-		all = append(all, "cannot "+r.Text+" "+r.Path)
+		all = append(all, "cannot "+r.Text.String()+" "+r.Path)
 	}
 	return strings.Join(all, "; ")
 }

@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -124,28 +123,28 @@ func (t *tcpTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return res, nil
 	}
 	_ = res.Body.Close() // it is not read
-	advice := "check the address"
+	advice := i18n.Text("check the address")
 	if res.TLS == nil && res.StatusCode == http.StatusBadRequest { // as net/http answers on a port with TLS
 		advice = "try https"
 	}
-	return nil, t.failed(fmt.Sprintf("the answer, status %d, is not that of a manager; %s", res.StatusCode, advice))
+	return nil, t.failed(i18n.Textf("the answer, status %d, is not that of a manager; %s", res.StatusCode, advice))
 }
 
-func (t *tcpTransport) failed(reason string) error {
+func (t *tcpTransport) failed(reason i18n.Text) error {
 	return i18n.Errorf("ask %s: %w: %s", t.address, ErrConnection, reason)
 }
 
 // explain says why a request was not answered, and what to do.
-func explain(err error) string {
+func explain(err error) i18n.Text {
 	dial, _ := errors.AsType[*net.OpError](err)
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)), errors.As(err, new(x509.HostnameError)):
-		return fmt.Sprintf("its certificate is not trusted (%v); get its fingerprint from its administrator, "+
+		return i18n.Textf("its certificate is not trusted (%v); get its fingerprint from its administrator, "+
 			"and give that with roboconf login --fingerprint or in %s", errors.Unwrap(err), api.FingerprintVariable)
 	case errors.As(err, new(tls.RecordHeaderError)):
 		return "it does not use TLS; check the port, or use http for a manager on this host"
 	case dial != nil && dial.Op == "dial":
-		return dial.Err.Error() + "; check the address, or ask its administrator whether the manager runs"
+		return i18n.Textf("%s; check the address, or ask its administrator whether the manager runs", dial.Err)
 	}
-	return err.Error()
+	return i18n.FromError(err)
 }

@@ -1,0 +1,23 @@
+package plan
+
+import (
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// some lists the first names, and counts the others with the text for one or for many.
+func some(names []string, one, many i18n.Text) i18n.Text {
+	const shown = 3
+	if len(names) <= shown {
+		return i18n.Raw(strings.Join(names, ", "))
+	}
+	return i18n.Textf("%s, %s", strings.Join(names[:shown], ", "), i18n.Plural(len(names)-shown, one, many))
+}
+
+func someInstances(names []string) i18n.Text {
+	return some(names, "%d more instance", "%d more instances")
+}
+func someJobs(names []string) i18n.Text   { return some(names, "%d more job", "%d more jobs") }
+func someFiles(names []string) i18n.Text  { return some(names, "%d more file", "%d more files") }
+func somePlaces(names []string) i18n.Text { return some(names, "%d more place", "%d more places") }
