@@ -28,6 +28,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/plan/deployed"
 )
 
 // For any sequence of views, applying the differences gives the last one.
@@ -130,8 +131,8 @@ func testWatch(t *testing.T, d *fixture.Deployment, c *client.Client) {
 		for seen := range views {
 			app, _ := d.Manager().App(d.Name)
 			text := &model.Application{Graph: app.Graph, Instances: app.Instances, Scripts: app.Automation.Scripts}
-			text.Descriptor = app.Have().Descriptor
-			if equalViews(seen, api.View{App: app, Faults: d.Faults()}) && !seen.Behind(text) {
+			text.Descriptor = deployed.Have(app).Descriptor
+			if equalViews(seen, api.View{App: app, Faults: d.Faults()}) && !deployed.Behind(seen.App, text) {
 				return
 			}
 		}

@@ -7,28 +7,8 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/operation"
-	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/runtime/status"
 )
-
-// Have describes a deployment for the planner.
-func (app App) Have() plan.Have {
-	return plan.Have{
-		Descriptor: model.Descriptor{Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports},
-		Template:   app.Template, Graph: app.Graph, Instances: app.Instances, Statuses: app.Statuses, Recipes: app.Recipes,
-		Scripts: app.Automation.Scripts,
-	}
-}
-
-// Behind reports whether the instances and types of the deployment differ from those of a text, which need not be saved. It ignores files of
-// recipes; Changes compares them.
-func (v View) Behind(text *model.Application) bool {
-	app := v.App
-	if app.Graph == nil {
-		return false
-	}
-	return plan.Differs(plan.Want{App: text, Recipes: app.Recipes, Template: app.Template}, app.Have())
-}
 
 // View is the state of a deployment as the manager has it. Callers must not change what it refers to.
 type View struct {

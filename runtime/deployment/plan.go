@@ -26,6 +26,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/plan/deployed"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/sources"
@@ -275,7 +276,7 @@ func (f *Record) difference(
 	w := want(t, files.Wanted)
 	w.Replace, w.First = replaced, f.handovers(asDeployed(t, app), app)
 	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
-	p := plan.Make(w, app.Have())
+	p := plan.Make(w, deployed.Have(app))
 	if files.Resumes && (p.Conflict != nil || p.Phases != nil) {
 		return plan.Plan{} // the open rollout keeps its own order, stages and machines
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/plan/deployed"
 	"github.com/roboconf/workbench/simulator"
 )
 
@@ -177,7 +178,7 @@ func TestPlansThatReplaceARolloutAreAccepted(t *testing.T) {
 			now.Name, now.Automation.Scripts = first.New.Descriptor.Name, first.New.Scripts
 			for _, want := range []plan.Want{{App: first.Old, Back: true}, {App: first.New}, {App: first.New, AtOnce: true}} {
 				want.Start, want.Resume = true, true
-				s := Scene{New: want.App, Plan: plan.Make(want, now.Have())}.From(now, simulator.Options{Seed: 1})
+				s := Scene{New: want.App, Plan: plan.Make(want, deployed.Have(now))}.From(now, simulator.Options{Seed: 1})
 				r := simulate(s)
 				if s.Plan.Conflict != nil || r.Violations != nil || r.Unfinished != "" || r.Losses != nil || r.Started < r.Of {
 					t.Errorf("%q, step %d, back %t: %v\n%s", lines, step+1, want.Back, s.Plan.Conflict, report(s, r.Rehearsal))
@@ -198,7 +199,7 @@ func TestFixOfBrokenInstancesIsAccepted(t *testing.T) {
 			st.State, st.Failure = lifecycle.Starting, &lifecycle.Failure{Operation: lifecycle.Crashed}
 		}
 	}
-	p := plan.Make(plan.Want{App: first.New, Start: true, Resume: true}, now.Have())
+	p := plan.Make(plan.Want{App: first.New, Start: true, Resume: true}, deployed.Have(now))
 	s := Scene{New: first.New, Plan: p}.From(now, simulator.Options{Seed: 1})
 	if r := simulate(s); p.Phases == nil || r.Violations != nil || r.Unfinished != "" || r.Started < r.Of {
 		t.Error(report(s, r.Rehearsal))
@@ -216,7 +217,7 @@ func TestFixOfFailedJobIsAccepted(t *testing.T) {
 	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
 	now.Name = first.New.Descriptor.Name
 	fixed := site(t, lines, "Web")
-	s := Scene{New: fixed, Plan: plan.Make(plan.Want{App: fixed, Start: true, Resume: true}, now.Have())}
+	s := Scene{New: fixed, Plan: plan.Make(plan.Want{App: fixed, Start: true, Resume: true}, deployed.Have(now))}
 	s = s.From(now, simulator.Options{Seed: 1})
 	if r := simulate(s); !w.Rollout().Failed || r.Violations != nil || r.Unfinished != "" || r.Started < r.Of {
 		t.Error(report(s, r.Rehearsal))
@@ -248,7 +249,7 @@ func BenchmarkRehearseFleet(b *testing.B) {
 	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
 	now.Name, now.Automation.Scripts = old.Descriptor.Name, old.Scripts
 	for b.Loop() {
-		s := Scene{New: want.App, Plan: plan.Make(want, now.Have())}.From(now, simulator.Options{Seed: 1})
+		s := Scene{New: want.App, Plan: plan.Make(want, deployed.Have(now))}.From(now, simulator.Options{Seed: 1})
 		begun := time.Now()
 		s.Enough = func() bool { return time.Since(begun) > 2*time.Second }
 		r := Rehearse(s)

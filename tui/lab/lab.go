@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/plan/deployed"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -208,7 +209,7 @@ func (r *Run) Compare(want *model.Application) {
 	if change != nil {
 		want = change(want)
 	}
-	if behind := r.current().Behind(want); behind != r.behind {
+	if behind := deployed.Behind(r.current().App, want); behind != r.behind {
 		r.behind, r.view = behind, nil
 	}
 }

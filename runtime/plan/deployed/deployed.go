@@ -1,0 +1,28 @@
+// Package deployed connects the snapshots of package api to the planner, because neither imports the other.
+package deployed
+
+import (
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/plan"
+)
+
+// Have describes a deployment for the planner.
+func Have(app api.App) plan.Have {
+	return plan.Have{
+		Descriptor: model.Descriptor{
+			Name: app.Name, Description: app.Description, ExportsPrefix: app.ExportsPrefix, Exports: app.Exports,
+		},
+		Template: app.Template, Graph: app.Graph, Instances: app.Instances, Statuses: app.Statuses, Recipes: app.Recipes,
+		Scripts: app.Automation.Scripts,
+	}
+}
+
+// Behind reports whether the instances and types of the deployment differ from those of a text, which need not
+// be saved. It ignores files of recipes.
+func Behind(app api.App, text *model.Application) bool {
+	if app.Graph == nil {
+		return false
+	}
+	return plan.Differs(plan.Want{App: text, Recipes: app.Recipes, Template: app.Template}, Have(app))
+}
