@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
-	"github.com/roboconf/workbench/runtime/plan/visit"
+	"github.com/roboconf/workbench/runtime/api/visit"
 )
 
 // Rehearsal returns what users will notice: what does not start, what stops, what is lost, how long it takes.

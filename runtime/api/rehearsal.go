@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/plan/visit"
+	"github.com/roboconf/workbench/runtime/api/visit"
 )
 
 // Rehearsal is what a plan will do.

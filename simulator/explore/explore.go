@@ -11,7 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/parallel"
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/plan/visit"
+	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"

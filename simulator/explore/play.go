@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/plan/visit"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/visitor"

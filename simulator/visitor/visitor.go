@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
-	"github.com/roboconf/workbench/runtime/plan/visit"
+	"github.com/roboconf/workbench/runtime/api/visit"
 )
 
 // Process is what the program of an instance does at a moment.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/plan/visit"
+	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 

@@ -58,7 +58,7 @@ var deterministic = []string{
 	"runtime/manager/schedule",
 	"runtime/message",
 	"runtime/plan",
-	"runtime/plan/search", "runtime/plan/visit",
+	"runtime/plan/search", "runtime/api/visit",
 	"runtime/platform/reach",
 	"runtime/probe",
 	"runtime/target/userdata",

@@ -364,7 +364,7 @@ var mayReach = []importRule{
 	{"runtime/message", pure, "model model/source runtime/lifecycle internal/codec/jsoncodec"},
 	{"runtime/plan", pure, machines + "model model/bind runtime/plan/search"},
 	{"runtime/plan/search", pure, "model/..."},
-	{"runtime/plan/visit", pure, ""},
+	{"runtime/api/visit", pure, ""},
 	{"runtime/platform", "an interface package imports no adapter", platformTypes},
 	{"runtime/platform/cloud", "cmd passes the clouds in; hosts and containers may stand beside them", platformTypes +
 		engine + `
