@@ -4,6 +4,7 @@ package agent
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -382,14 +383,16 @@ func (a *Agent) leave(reason string) {
 }
 
 // refuse rejects the current message with a reason (LC-13).
-func (a *Agent) refuse(reason string) {
-	a.result.Outcome, a.result.Reason = message.Rejected, reason
+func (a *Agent) refuse(reason i18n.Text) {
+	a.result.Outcome = message.Rejected
+	a.result.SetReason(reason)
 }
 
 // settle sets the outcome of the current request, unless a failure was recorded before.
-func (a *Agent) settle(o message.Outcome, reason string) {
+func (a *Agent) settle(o message.Outcome, reason i18n.Text) {
 	if a.result.Outcome == message.Done {
-		a.result.Outcome, a.result.Reason = o, reason
+		a.result.Outcome = o
+		a.result.SetReason(reason)
 	}
 }
 

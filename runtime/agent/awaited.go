@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -91,16 +92,16 @@ func (a *Agent) startResult(w awaited) *message.RequestResult {
 	switch f := in.problem; {
 	case in.state == lifecycle.DeployedStarted:
 	case in.failedIn(lifecycle.Start.String()) && f.Time.Equal(a.now):
-		r.Outcome, r.ExitCode, r.Reason = message.Failed, f.ExitCode, "start of "+w.Path+": "+f.Message
-		if then := f.Again(a.now); then != "" {
-			r.Reason += "; " + then
-		}
+		r.Outcome, r.ExitCode = message.Failed, f.ExitCode
+		r.SetReason(i18n.Join("; ", failureOf(w.Path, f), f.Retry(a.now)))
 	case in.process == processUnready:
-		r.Outcome, r.Reason = message.Failed, w.Path+" runs, but is not ready"
+		r.Outcome = message.Failed
+		r.SetReason(i18n.Textf("%s runs, but is not ready", w.Path))
 	case in.state.Waits(), in.resumes:
-		r.Reason = w.Path + " waits for its parent or its imports"
+		r.SetReason(i18n.Textf("%s waits for its parent or its imports", w.Path))
 	default:
-		r.Outcome, r.Reason = message.Cancelled, w.Path+" was stopped before it was ready"
+		r.Outcome = message.Cancelled
+		r.SetReason(i18n.Textf("%s was stopped before it was ready", w.Path))
 	}
 	return r
 }

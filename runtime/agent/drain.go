@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -10,7 +11,7 @@ func (a *Agent) drainInstance(m *message.InstanceDrain) {
 	i, known := a.paths[m.Path]
 	switch {
 	case !known:
-		a.refuse(m.Path + " is not known here")
+		a.refuse(i18n.Textf("%s is not known here", m.Path))
 	case m.Undo:
 		a.endDrain(i)
 		a.publishBelow(i)

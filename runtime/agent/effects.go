@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -21,7 +22,7 @@ type CheckFiles struct {
 type FilesChecked struct {
 	ID      uint64
 	Missing []string
-	Error   string // why the check failed, or what is wrong with inlined data
+	Error   i18n.Text // why the check failed, or what is wrong with inlined data
 }
 
 // StoreChunk is an effect: add a piece of a file to the blob store, then report a ChunkStored.
@@ -30,8 +31,8 @@ type StoreChunk struct{ Chunk *message.BlobChunk }
 // ChunkStored is an event: the result of a StoreChunk.
 type ChunkStored struct {
 	SHA256   string
-	Complete bool   // it was the last piece, and the digest is correct
-	Error    string // why it was not stored, such as a full disk or a wrong digest
+	Complete bool      // it was the last piece, and the digest is correct
+	Error    i18n.Text // why it was not stored, such as a full disk or a wrong digest
 }
 
 // WriteProbes is an effect: write probe files into the directory of an instance, then report a Written with the same
@@ -54,8 +55,8 @@ type RunScripts struct {
 // Written is an event: the result of a WriteProbes or a RunScripts.
 type Written struct {
 	ID       uint64
-	ExitCode int    // of the script that failed
-	Error    string // why it failed; "" after a success
+	ExitCode int       // of the script that failed
+	Error    i18n.Text // why it failed; "" after a success
 }
 
 // Output is an event: a recipe printed text. The effect handler limits the amount (PL-72).
@@ -93,7 +94,7 @@ type SwitchBus struct {
 // Switched is an event: the other broker was checked. Error says why it cannot be used.
 type Switched struct {
 	For   *message.Envelope
-	Error string
+	Error i18n.Text
 }
 
 // Request returns the ID of the request that the recipe runs for; "" when the agent runs it on its own initiative.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -67,11 +68,11 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 
 type switchedForm struct {
 	For   json.RawMessage
-	Error string
+	Error i18n.Text
 }
 
 func appendForm(b []byte, letter byte, v any) ([]byte, error) {
-	form, err := json.Marshal(v)
+	form, err := i18n.Marshal(v)
 	return append(append(b, letter), form...), err
 }
 
@@ -127,7 +128,7 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 }
 
 func fromForm[T any](data []byte) (v T, err error) {
-	if err = json.Unmarshal(data, &v); err != nil {
+	if err = i18n.Unmarshal(data, &v); err != nil {
 		err = fmt.Errorf("read an event: %w", err)
 	}
 	return v, err

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/codec/jsoncodec"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -239,6 +240,13 @@ func walkResult(c *jsoncodec.Coder, r *message.RequestResult) {
 	c.Opt("Path", &r.Path)
 	c.Opt("Outcome", (*string)(&r.Outcome))
 	c.Opt("Reason", &r.Reason)
+	text := r.Text.Pack()
+	c.Opt("Text", &text)
+	c.Flag("Interrupted", &r.Interrupted, omitempty)
+	if c.Reading {
+		r.Text = i18n.Unpack(text)
+		r.InferInterrupted()
+	}
 	jsoncodec.Int(c, "ExitCode", &r.ExitCode, omitempty)
 	jsoncodec.Int(c, "Took", &r.Took, omitempty)
 }

@@ -54,7 +54,8 @@ func (a *Agent) restore(j *Journal) {
 		a.normaliseProcess(i, reboot)
 	}
 	if a.current != nil && !a.postponeResult() {
-		a.result.Outcome, a.result.Reason = message.Failed, "interrupted: the agent process ended"
+		a.result.Outcome, a.result.Interrupted = message.Failed, true
+		a.result.SetReason("interrupted: the agent process ended")
 	}
 	if reboot && !a.awaitsBroker() {
 		a.dropImports()
@@ -92,7 +93,7 @@ func (a *Agent) dropImports() {
 func (a *Agent) settleMachine() {
 	if root := &a.insts[a.order[0]]; root.state != lifecycle.DeployedStarted {
 		root.state = lifecycle.DeployedStarted
-		root.problem = &lifecycle.Failure{Operation: scriptOperation, Message: "interrupted"}
+		root.problem = interruption(scriptOperation)
 	}
 }
 
@@ -107,11 +108,11 @@ func (a *Agent) normalise(i int32, reboot bool) {
 	case in.state == lifecycle.Stopping && in.resumes:
 		in.state, in.resumes = lifecycle.WaitingForAncestor, false
 	case in.halfUpgraded && (in.problem == nil || in.failedIn(lifecycle.Stop.String())):
-		in.problem = &lifecycle.Failure{Operation: lifecycle.Deploy.String(), Message: "interrupted"}
+		in.problem = interruption(lifecycle.Deploy.String())
 		in.state = lifecycle.DeployedStopped
 		return
 	case in.state.Transitive():
-		in.problem = &lifecycle.Failure{Operation: interruptedOperation(in.state), Message: "interrupted"}
+		in.problem = interruption(interruptedOperation(in.state))
 		if in.state = in.state.Settled(); in.state == lifecycle.NotDeployed {
 			in.version = message.InstanceVersion{}
 		}
@@ -226,7 +227,7 @@ func (a *Agent) leftovers() []*news {
 // runs.
 func (a *Agent) restoreOne(i int32) {
 	in := &a.insts[i]
-	if p := in.problem; p != nil && p.Message == "interrupted" && p.Time.IsZero() {
+	if p := in.problem; p != nil && p.Kind == lifecycle.Interrupted && p.Time.IsZero() {
 		stamped := *p
 		stamped.Time = a.now
 		in.problem = &stamped
@@ -244,7 +245,7 @@ func (a *Agent) restoreOne(i int32) {
 func (a *Agent) whyReturned(i int32) message.Why {
 	in := &a.insts[i]
 	switch p := in.problem; {
-	case p != nil && p.Message == "interrupted" && p.Time.Equal(a.now): // interrupted now, not by an earlier restart
+	case p != nil && p.Kind == lifecycle.Interrupted && p.Time.Equal(a.now): // interrupted now, not by an earlier restart
 		return message.Why{Kind: message.WhyInterrupted, Detail: p.Operation}
 	case in.owed != nil:
 		return message.Why{Kind: message.WhyInterrupted, Detail: lifecycle.Update.String()}
@@ -252,4 +253,9 @@ func (a *Agent) whyReturned(i int32) message.Why {
 		return message.Why{Kind: message.WhyReboot}
 	}
 	return message.Why{Kind: message.WhyReport}
+}
+
+// interruption returns the failure of an operation during which the agent ended.
+func interruption(operation string) *lifecycle.Failure {
+	return lifecycle.Failure{Operation: operation, Kind: lifecycle.Interrupted}.Because("[[recipe]]interrupted")
 }

@@ -3,6 +3,7 @@ package agent
 import (
 	"maps"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -40,16 +41,16 @@ type ReadProbes struct {
 // ProbesRead is an event: the answer to ReadProbes.
 type ProbesRead struct {
 	ID       uint64
-	Measured bool   // there is a recent value
-	Holds    bool   // the event is raised
-	Reason   string // the value, or why there is none
+	Measured bool      // there is a recent value
+	Holds    bool      // the event is raised
+	Reason   i18n.Text // the value, or why there is none
 }
 
 // queryProbes pauses the current message until the effect handler has read the checks (LC-162).
 func (a *Agent) queryProbes(m *message.ProbeQuery) {
 	switch i, known := a.paths[m.Path]; {
 	case !known:
-		a.refuse(m.Path + " is not known here")
+		a.refuse(i18n.Textf("%s is not known here", m.Path))
 	case a.insts[i].state != lifecycle.DeployedStarted:
 		a.refuse("it is not started")
 	default:

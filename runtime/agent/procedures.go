@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -21,14 +22,14 @@ func (a *Agent) request(r *message.InstanceRequest) {
 	i, ok := a.paths[r.Path]
 	switch {
 	case a.model == nil:
-		a.refuse("the agent of " + a.cfg.Scope + " has no model yet")
+		a.refuse(i18n.Textf("the agent of %s has no model yet", a.cfg.Scope))
 	case !ok:
-		a.refuse(r.Path + " is not known here")
+		a.refuse(i18n.Textf("%s is not known here", r.Path))
 	case a.insts[i].parent < 0:
-		a.refuse(r.Path + " is the machine of this agent: the manager creates and terminates it")
+		a.refuse(i18n.Textf("%s is the machine of this agent: the manager creates and terminates it", r.Path))
 	case !a.served(i):
-		a.refuse(r.Path + ": no plugin serves the installer " + strconv.Quote(a.insts[i].kind.installer) +
-			" of " + a.insts[i].decl.Component)
+		a.refuse(i18n.Textf("%s: no plugin serves the installer %s of %s",
+			r.Path, strconv.Quote(a.insts[i].kind.installer), a.insts[i].decl.Component))
 	default:
 		if reason := a.wrongFiles(r.Files); reason != "" {
 			a.refuse(reason)
@@ -60,16 +61,17 @@ func (a *Agent) act(i int32, r *message.InstanceRequest) {
 	}
 	switch {
 	case action == lifecycle.Reject:
-		a.refuse(in.path + " is " + in.state.String() + ": it cannot become " + r.Status.String())
+		a.refuse(i18n.Textf("%s is %s: it cannot become %s", in.path, in.state.String(), r.Status.String()))
 	case r.DryRun:
-		a.settle(message.Noop, "dry run: "+in.path+" is "+in.state.String()+", the agent would "+action.String())
+		a.settle(message.Noop,
+			i18n.Textf("dry run: %s is %s, the agent would %s", in.path, in.state.String(), action.String()))
 	case in.upgrades(r):
 		a.requestUpgrade(i, r)
 	case in.halfUpgraded && action == lifecycle.DoStart:
-		a.refuse(in.path + " cannot be started: its upgrade has failed; restart it")
+		a.refuse(i18n.Textf("%s cannot be started: its upgrade has failed; restart it", in.path))
 	case (action == lifecycle.DoDeploy || action == lifecycle.DoDeployStart) && a.await(r.Files):
 	case action == lifecycle.Noop && in.process == processUnready:
-		a.settle(message.Failed, in.path+" runs, but is not ready")
+		a.settle(message.Failed, i18n.Textf("%s runs, but is not ready", in.path))
 	case action == lifecycle.Noop && in.process == processStarting: // the result waits for it
 	default:
 		a.execute(i, r, action)
@@ -90,7 +92,7 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 	}
 	switch action {
 	case lifecycle.Noop:
-		a.settle(message.Noop, in.path+" is "+in.state.String()+" already")
+		a.settle(message.Noop, i18n.Textf("%s is %s already", in.path, in.state.String()))
 	case lifecycle.DoDeploy:
 		a.deploy(i, r.Version)
 	case lifecycle.DoDeployStart:
@@ -127,8 +129,8 @@ func (a *Agent) forgetCrashes(i int32) {
 // deploy starts a deployment (LC-20).
 func (a *Agent) deploy(i int32, version message.InstanceVersion) {
 	if p := a.insts[i].parent; !a.insts[p].state.Deployed() && !a.insts[p].active() {
-		a.refuse(a.insts[i].path + " cannot be deployed: " + a.insts[p].path + ", above it, is " + a.insts[p].state.String() +
-			"; deploy that first")
+		a.refuse(i18n.Textf("%s cannot be deployed: %s, above it, is %s; deploy that first",
+			a.insts[i].path, a.insts[p].path, a.insts[p].state.String()))
 		return
 	}
 	a.insts[i].version = version
@@ -174,7 +176,7 @@ func (a *Agent) start(i int32, why message.Why) {
 			a.move(i, lifecycle.Unresolved, message.Why{Kind: message.WhyMissing, Prefix: missing})
 		}
 		a.requestAll([]int32{i})
-		a.settle(message.Done, in.path+" waits for "+missing)
+		a.settle(message.Done, i18n.Textf("%s waits for %s", in.path, missing))
 		return
 	}
 	a.beginStart(i, why)
@@ -202,13 +204,14 @@ func (a *Agent) waitForParent(i int32, p *instance) {
 	in := &a.insts[i]
 	switch {
 	case !p.state.Waits() && p.state != lifecycle.Starting:
-		a.refuse(in.path + " cannot be started: " + p.path + ", above it, is " + p.state.String() + "; start that first")
+		a.refuse(i18n.Textf("%s cannot be started: %s, above it, is %s; start that first",
+			in.path, p.path, p.state.String()))
 	case in.state == lifecycle.WaitingForAncestor && a.comesUp(in.parent): // the result waits for it
 	case in.state == lifecycle.WaitingForAncestor:
-		a.settle(message.Noop, in.path+" waits for its parent "+p.path+" already")
+		a.settle(message.Noop, i18n.Textf("%s waits for its parent %s already", in.path, p.path))
 	default:
 		a.move(i, lifecycle.WaitingForAncestor, message.Why{Kind: message.WhyParentWaits, Path: p.path})
-		a.settle(message.Done, in.path+" waits for its parent "+p.path)
+		a.settle(message.Done, i18n.Textf("%s waits for its parent %s", in.path, p.path))
 	}
 }
 
@@ -254,9 +257,10 @@ func (a *Agent) endStart(i int32, why message.Why) {
 
 func (a *Agent) startFailed(r running) {
 	in := &a.insts[r.inst]
-	why := message.Why{Kind: message.WhyFailed, Detail: r.op.String(), Then: a.scheduleRetry(r.inst, !r.cancelled)}
+	why := message.Why{Kind: message.WhyFailed, Detail: r.op.String()}
+	why.Then, why.ThenText = i18n.Split(a.scheduleRetry(r.inst, !r.cancelled))
 	if why.Then != "" && a.result.Outcome == message.Failed {
-		a.result.Reason += "; " + why.Then
+		a.result.SetReason(i18n.Textf("%s; %s", a.result.Words(), why.ThenText))
 	}
 	if in.process != noProcess {
 		in.process = noProcess

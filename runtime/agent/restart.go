@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -56,7 +57,7 @@ func (a *Agent) restartStep(m *message.InstanceRestart) {
 	i, known := a.paths[m.Path]
 	switch {
 	case !known || a.insts[i].restart == nil:
-		a.settle(message.Noop, m.Path+" needs no restart")
+		a.settle(message.Noop, i18n.Textf("%s needs no restart", m.Path))
 	case m.Step == message.RestartNow:
 		a.restartProcess(i)
 	default:

@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -27,7 +28,7 @@ func (a *Agent) done(i int32) bool {
 
 // scheduleRetry counts the last failure of an instance, and schedules the next try if it is wanted and one is left. It
 // returns a description of what follows.
-func (a *Agent) scheduleRetry(i int32, wanted bool) string {
+func (a *Agent) scheduleRetry(i int32, wanted bool) i18n.Text {
 	in, p := &a.insts[i], a.policy(i)
 	in.fails++
 	f := *in.problem
@@ -53,7 +54,7 @@ func (a *Agent) scheduleRetry(i int32, wanted bool) string {
 	f.Next = in.retry
 	in.problem = &f
 	a.setRetryTimer()
-	return f.Again(a.now)
+	return f.Retry(a.now)
 }
 
 // pausing reports whether a service waits for its next try after a crash. Changes of its imports do not shorten that

@@ -1,10 +1,10 @@
 package agent
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -16,10 +16,11 @@ func (a *Agent) setModel(m *message.ModelSet) {
 	case a.model != nil && m.Revision <= a.revision && m.Gen <= a.gen:
 		return
 	case m.Graph.Component(m.Root.Component) == nil:
-		a.refuse(fmt.Sprintf("the model of %s does not declare its component %s", a.cfg.Scope, m.Root.Component))
+		a.refuse(i18n.Textf("the model of %s does not declare its component %s", a.cfg.Scope, m.Root.Component))
 		return
 	case !m.Graph.IsMachine(m.Graph.Component(m.Root.Component)):
-		a.refuse(fmt.Sprintf("%s is not a machine: its component %s does not have the installer `target`", a.cfg.Scope, m.Root.Component))
+		a.refuse(i18n.Textf("%s is not a machine: its component %s does not have the installer `target`",
+			a.cfg.Scope, m.Root.Component))
 		return
 	case a.model != nil:
 		a.reconcile(m)
@@ -176,12 +177,12 @@ func (a *Agent) modelDigest() string {
 // add handles the request to add an instance (LC-70).
 func (a *Agent) add(m *message.InstanceAdd) {
 	if a.model == nil {
-		a.refuse("the agent of " + a.cfg.Scope + " has no model yet")
+		a.refuse(i18n.Textf("the agent of %s has no model yet", a.cfg.Scope))
 		return
 	}
 	parent, ok := a.paths[m.Parent]
 	if !ok {
-		a.refuse(fmt.Sprintf("%s cannot be added below %s: the agent does not know that parent", m.Node.Name, m.Parent))
+		a.refuse(i18n.Textf("%s cannot be added below %s: the agent does not know that parent", m.Node.Name, m.Parent))
 		return
 	}
 	if reason := a.misplaced(a.insts[parent].decl.Component, m.Node); reason != "" {
@@ -196,15 +197,16 @@ func (a *Agent) add(m *message.InstanceAdd) {
 }
 
 // misplaced returns why a tree is not allowed below an instance of a component (MOD-95); "" when it is allowed.
-func (a *Agent) misplaced(parent string, node *model.Instance) string {
+func (a *Agent) misplaced(parent string, node *model.Instance) i18n.Text {
 	g := a.model.Graph
 	c := g.Component(node.Component)
 	if c == nil {
-		return fmt.Sprintf("%s cannot be added: its component %s is not in the model of this agent", node.Name, node.Component)
+		return i18n.Textf("%s cannot be added: its component %s is not in the model of this agent",
+			node.Name, node.Component)
 	}
 	p := g.Component(parent)
 	if p == nil || !slices.Contains(g.Children(p), c) {
-		return fmt.Sprintf("%s cannot be added: %s may not be deployed on %s", node.Name, node.Component, parent)
+		return i18n.Textf("%s cannot be added: %s may not be deployed on %s", node.Name, node.Component, parent)
 	}
 	for _, child := range node.Children {
 		if reason := a.misplaced(node.Component, child); reason != "" {
@@ -222,13 +224,13 @@ func (a *Agent) remove(m *message.InstanceRemove) {
 		a.send(&message.InstanceRemoved{Path: m.Path}) // it was removed before: confirm again
 		return
 	case a.insts[i].parent < 0:
-		a.refuse(m.Path + " is the machine of this agent: only the manager can remove it")
+		a.refuse(i18n.Textf("%s is the machine of this agent: only the manager can remove it", m.Path))
 		return
 	}
 	below := a.below(i)
 	for _, d := range below {
 		if a.insts[d].state != lifecycle.NotDeployed {
-			a.refuse(fmt.Sprintf("%s cannot be removed: %s is %s", m.Path, a.insts[d].path, a.insts[d].state))
+			a.refuse(i18n.Textf("%s cannot be removed: %s is %s", m.Path, a.insts[d].path, a.insts[d].state.String()))
 			return
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -62,20 +63,20 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	case e.State == ServiceUnready && a.policy(i).Image && (in.process == processStarting || in.otherwiseUnready(e)):
 		// It goes on, because an interrupted first start of a database leaves data that count as initialised.
 		in.process, in.problem, a.dirty = processUnready, a.serviceFailure(lifecycle.Unready, e), true
-		a.notify(i, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message})
+		a.notify(i, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message, DetailText: in.problem.Text})
 	case e.State == ServiceExited, e.State == ServiceUnready && in.process == processStarting:
 		a.serviceFailed(i, e)
 	case e.State == ServiceUnready && in.process == processReady:
 		in.process, in.problem = processUnready, a.serviceFailure(lifecycle.Unready, e)
 		a.stopServing(i)
-		a.move(i, lifecycle.Starting, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message})
+		a.move(i, lifecycle.Starting, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message, DetailText: in.problem.Text})
 	}
 	a.current = inHand
 }
 
 // otherwiseUnready reports whether a process that is not ready has got another reason.
 func (in *instance) otherwiseUnready(e ServiceChanged) bool {
-	return in.process == processUnready && in.failedIn(lifecycle.Unready) && in.problem.Message != e.Error
+	return in.process == processUnready && in.failedIn(lifecycle.Unready) && in.problem.Message != e.Error.String()
 }
 
 func (a *Agent) runsRecipe(i int32, op lifecycle.Operation) bool {
@@ -98,7 +99,7 @@ func (a *Agent) serviceReady(i int32, note string) {
 func (a *Agent) serviceFinished(i int32) {
 	in := &a.insts[i]
 	in.process, in.missed = noProcess, nil
-	in.problem = &lifecycle.Failure{Time: a.now, Operation: lifecycle.Finished, Message: "exit 0"}
+	in.problem = lifecycle.Failure{Time: a.now, Operation: lifecycle.Finished}.Because(i18n.Textf("exit %d", 0))
 	a.serve(i, message.Why{Kind: message.WhyFinished})
 }
 
@@ -131,17 +132,18 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 			in.process = noProcess
 		}
 	}
-	why := message.Why{Kind: message.WhyFailed, Detail: operation, Then: a.scheduleRetry(i, !e.Final)}
+	why := message.Why{Kind: message.WhyFailed, Detail: operation}
+	why.Then, why.ThenText = i18n.Split(a.scheduleRetry(i, !e.Final))
 	if operation == lifecycle.Crashed {
-		why.Kind, why.Detail = message.WhyCrashed, in.problem.Message
+		why.Kind, why.Detail, why.DetailText = message.WhyCrashed, in.problem.Message, in.problem.Text
 	}
 	a.serviceDown(i, why)
 }
 
 func (a *Agent) serviceFailure(operation string, e ServiceChanged) *lifecycle.Failure {
-	f := &lifecycle.Failure{Time: a.now, Operation: operation, ExitCode: e.ExitCode, Message: e.Error, Cause: e.Cause}
+	f := lifecycle.Failure{Time: a.now, Operation: operation, ExitCode: e.ExitCode, Cause: e.Cause}.Because(e.Error)
 	if f.Message == "" {
-		f.Message = "exit " + itoa(e.ExitCode)
+		f = f.Because(i18n.Textf("exit %d", e.ExitCode))
 	}
 	if a.current != nil {
 		f.Request = a.current.ID

@@ -1,6 +1,9 @@
 package agent
 
-import "github.com/roboconf/workbench/runtime/lifecycle"
+import (
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
 
 // A service is the process of an instance whose policy has a command to run. The effect handler starts, reloads and
 // stops it as a part of the recipes, and reports what the process does by itself. The state machine decides what follows.
@@ -27,7 +30,7 @@ type ServiceChanged struct {
 	Path     string
 	State    ServiceState
 	ExitCode int             `json:",omitempty"`
-	Error    string          `json:",omitempty"` // "exit 1", "killed by SIGKILL", "port 8080: connection refused"
+	Error    i18n.Text       `json:",omitempty"` // "exit 1", "killed by SIGKILL", "port 8080: connection refused"
 	Cause    lifecycle.Cause `json:",omitzero"`
 	Note     string          `json:",omitempty"` // for the user, with ServiceReady
 	Final    bool            `json:",omitempty"` // with ServiceExited: another start would end in the same way

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -32,8 +33,8 @@ const (
 	byUpgrade
 )
 
-var supersessionWords = [...]string{
-	notSuperseded: "cancelled",
+var supersessionWords = [...]i18n.Text{
+	notSuperseded: "[[recipe]]cancelled",
 	byStop:        "ended by a later request",
 	byFiles:       "ended because its recipe changed",
 	byUpgrade:     "ended for a newer version",
@@ -156,13 +157,14 @@ func (a *Agent) superseded(r running) {
 	a.dirty = true
 	repeated := r.superseded == byFiles && a.requeue(i)
 	if a.currentRequest(i) != nil {
-		a.settle(message.Cancelled, r.op.String()+" of "+in.path+": "+supersessionWords[r.superseded])
+		a.settle(message.Cancelled,
+			i18n.Textf("[[recipe]]%s of %s: %s", r.op, in.path, supersessionWords[r.superseded]))
 	}
 	if in.failedIn(r.op.String()) {
 		in.problem = nil // of an earlier try
 	}
 	if r.superseded != byStop && !repeated {
-		in.problem = &lifecycle.Failure{Time: a.now, Operation: r.op.String(), Message: supersessionWords[r.superseded]}
+		in.problem = lifecycle.Failure{Time: a.now, Operation: r.op.String()}.Because(supersessionWords[r.superseded])
 	}
 	why := message.Why{Kind: message.WhyInterrupted, Detail: r.op.String()}
 	switch r.op {
@@ -224,7 +226,7 @@ func (a *Agent) answerStops(path string) {
 		case r.Status != lifecycle.DeployedStopped:
 			return
 		default:
-			a.dequeue(k, message.Done, "the deployment of "+path+" was ended")
+			a.dequeue(k, message.Done, i18n.Textf("the deployment of %s was ended", path))
 			k--
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -37,12 +38,12 @@ const (
 const scriptOperation = "agent script"
 
 // wrongFiles returns what is wrong with the files of a message (MS-65); "" when they are valid.
-func (a *Agent) wrongFiles(files []message.File) string {
+func (a *Agent) wrongFiles(files []message.File) i18n.Text {
 	if len(files) == 0 {
 		return ""
 	}
 	if len(files) > message.MaxFiles {
-		return fmt.Sprintf("%d files are too many: %d are allowed", len(files), message.MaxFiles)
+		return i18n.Textf("%d files are too many: %d are allowed", len(files), message.MaxFiles)
 	}
 	limit := a.cfg.MaxRecipeBytes
 	if limit <= 0 {
@@ -53,15 +54,15 @@ func (a *Agent) wrongFiles(files []message.File) string {
 	for _, f := range files {
 		switch reason := message.BadName(f.Name); {
 		case f.Name == "" || reason != "":
-			return fmt.Sprintf("the file name %q %s", f.Name, reason)
+			return i18n.Textf("the file name %q %s", f.Name, reason)
 		case names[f.Name]:
-			return fmt.Sprintf("the file %q is listed twice", f.Name)
+			return i18n.Textf("the file %q is listed twice", f.Name)
 		case !message.IsSHA256(f.SHA256):
-			return fmt.Sprintf("the file %q has no valid SHA-256 digest", f.Name)
+			return i18n.Textf("the file %q has no valid SHA-256 digest", f.Name)
 		case !message.IsMode(f.Mode):
-			return fmt.Sprintf("the file %q has mode %q: modes such as 0644 and 0755 are allowed", f.Name, f.Mode)
+			return i18n.Textf("the file %q has mode %q: modes such as 0644 and 0755 are allowed", f.Name, f.Mode)
 		case f.Size < 0 || f.Size > limit-total:
-			return fmt.Sprintf("the files are too large: %d bytes are allowed in all", limit)
+			return i18n.Textf("the files are too large: %d bytes are allowed in all", limit)
 		}
 		names[f.Name] = true
 		total += f.Size
@@ -178,9 +179,10 @@ func (a *Agent) endPause() {
 }
 
 // abandon ends the current message because its files are not available.
-func (a *Agent) abandon(o message.Outcome, reason string) {
+func (a *Agent) abandon(o message.Outcome, reason i18n.Text) {
 	a.endPause()
-	a.result.Outcome, a.result.Reason = o, reason
+	a.result.Outcome = o
+	a.result.SetReason(reason)
 }
 
 // chunk handles a piece of a file. It does not go through the queue, because the current message waits for it
@@ -193,9 +195,10 @@ func (a *Agent) chunk(c *message.BlobChunk) {
 	switch {
 	case at < 0:
 	case c.Missing:
-		a.abandon(message.Failed, fmt.Sprintf("the manager no longer has the file %q", a.files()[at].Name))
+		a.abandon(message.Failed, i18n.Textf("the manager no longer has the file %q", a.files()[at].Name))
 	case c.Total != a.files()[at].Size:
-		a.abandon(message.Failed, fmt.Sprintf("the file %q has %d bytes instead of %d", a.files()[at].Name, c.Total, a.files()[at].Size))
+		a.abandon(message.Failed,
+			i18n.Textf("the file %q has %d bytes instead of %d", a.files()[at].Name, c.Total, a.files()[at].Size))
 	default:
 		a.do(StoreChunk{Chunk: c})
 		if end := c.Offset + int64(len(c.Data)); end%message.Window == 0 && end < c.Total && message.Large(a.files()) {
@@ -225,7 +228,7 @@ func (a *Agent) chunkStored(e ChunkStored) {
 // filesTimedOut ends the wait for files after the timeout.
 func (a *Agent) filesTimedOut() {
 	if a.pause.id != 0 && a.pause.what == forFiles {
-		a.abandon(message.Failed, fmt.Sprintf("timeout: %d of %d files are missing, no data received for %v",
+		a.abandon(message.Failed, i18n.Textf("timeout: %d of %d files are missing, no data received for %v",
 			len(a.pause.missing), len(a.files()), fileTimeout))
 	}
 }
@@ -235,7 +238,7 @@ func (a *Agent) setProbes(m *message.ProbesSet) {
 	i, known := a.paths[m.Path]
 	switch reason := a.wrongFiles(m.Files); {
 	case !known:
-		a.refuse(m.Path + " is unknown to this agent: its files are ignored")
+		a.refuse(i18n.Textf("%s is unknown to this agent: its files are ignored", m.Path))
 	case reason != "":
 		a.refuse(reason)
 	case !a.cfg.Transfer:
@@ -271,7 +274,7 @@ func (a *Agent) written(e Written) {
 	case what == forScripts:
 		a.scripted(e)
 	case e.Error != "":
-		a.settle(message.Failed, "files of "+a.result.Path+": "+e.Error)
+		a.settle(message.Failed, i18n.Textf("files of %s: %s", a.result.Path, e.Error))
 	default:
 		if i, known := a.paths[a.result.Path]; known && a.current != nil {
 			if m, ok := a.current.Body.(*message.ProbesSet); ok {
@@ -291,7 +294,7 @@ func (a *Agent) scripted(e Written) {
 		}
 		root.problem = nil
 	} else {
-		root.problem = &lifecycle.Failure{Time: a.now, Operation: scriptOperation, ExitCode: e.ExitCode, Message: e.Error}
+		root.problem = lifecycle.Failure{Time: a.now, Operation: scriptOperation, ExitCode: e.ExitCode}.Because(e.Error)
 		a.settle(message.Failed, e.Error)
 		a.result.ExitCode = e.ExitCode
 		why.Kind = message.WhyFailed
@@ -322,7 +325,8 @@ func (a *Agent) printed(e Output) {
 
 // switched reports to the manager whether the other broker can be used (MS-90).
 func (a *Agent) switched(e Switched) {
-	r := &message.RequestResult{Request: e.For.ID, Outcome: message.Done, Reason: e.Error}
+	r := &message.RequestResult{Request: e.For.ID, Outcome: message.Done}
+	r.SetReason(e.Error)
 	if e.Error != "" {
 		r.Outcome = message.Failed
 	}

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -29,9 +30,10 @@ func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 	_, need := in.need(r)
 	switch started := in.state == lifecycle.DeployedStarted; {
 	case started && need == message.UpToDate:
-		a.settle(message.Noop, in.path+" is "+in.state.String()+" already")
+		a.settle(message.Noop, i18n.Textf("%s is %s already", in.path, in.state.String()))
 	case started && need > message.Reload:
-		a.settle(message.Noop, in.path+" is "+in.state.String()+": it must be stopped for a "+need.String())
+		a.settle(message.Noop,
+			i18n.Textf("%s is %s: it must be stopped for a %s", in.path, in.state.String(), need.String()))
 	case need != message.UpToDate && a.await(r.Files):
 	case started:
 		a.upgradeStarted(i, r)
@@ -83,7 +85,7 @@ func (a *Agent) upgrade(i int32) {
 	}
 	in.version, in.halfUpgraded = from.Interrupted(need), true
 	// After a failed stop, the former program may still run. An interrupted one was repeated.
-	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Message == "interrupted" {
+	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Kind == lifecycle.Interrupted {
 		in.problem = nil
 	}
 	if need == message.Redeploy {

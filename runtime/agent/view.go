@@ -3,6 +3,7 @@ package agent
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -61,8 +62,8 @@ type Run struct {
 // Ended is an event: a recipe has ended.
 type Ended struct {
 	ID       uint64
-	ExitCode int    // 0 is a success
-	Error    string // why it failed, "" after a success
+	ExitCode int       // 0 is a success
+	Error    i18n.Text // why it failed, "" after a success
 	Took     time.Duration
 	Cause    lifecycle.Cause `json:",omitzero"` // of a failure
 	// NeedsRestart means that an update with NoRestart has left the process with its former imports.

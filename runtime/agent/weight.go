@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -9,7 +10,7 @@ import (
 func (a *Agent) setWeight(m *message.InstanceWeight) {
 	i, known := a.paths[m.Path]
 	if !known {
-		a.refuse(m.Path + " is not known here")
+		a.refuse(i18n.Textf("%s is not known here", m.Path))
 		return
 	}
 	in := &a.insts[i]

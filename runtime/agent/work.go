@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -425,8 +426,9 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 		}
 		return false
 	}
-	f := &lifecycle.Failure{
-		Time: a.now, Operation: r.op.String(), ExitCode: e.ExitCode, Message: words(r, e), Cause: e.Cause,
+	f := lifecycle.Failure{Time: a.now, Operation: r.op.String(), ExitCode: e.ExitCode, Cause: e.Cause}.Because(words(r, e))
+	if r.cancelled && r.superseded == notSuperseded {
+		f.Kind = lifecycle.Cancelled
 	}
 	if a.current != nil {
 		if _, asked := a.current.Body.(*message.InstanceRequest); asked {
@@ -446,29 +448,33 @@ func (a *Agent) reportFailure(r running, f *lifecycle.Failure) {
 		return
 	}
 	a.result.ExitCode = f.ExitCode
-	a.result.Reason = r.op.String() + " of " + a.insts[r.inst].path + ": " + f.Message
+	a.result.SetReason(failureOf(a.insts[r.inst].path, f))
 	switch {
 	case r.cancelled:
 		a.result.Outcome = message.Cancelled
 	case r.op == lifecycle.Stop:
-		a.result.Reason += "; it counts as stopped"
+		a.result.SetReason(i18n.Textf("%s; it counts as stopped", a.result.Words()))
 	default:
 		a.result.Outcome = message.Failed
 	}
+}
+
+func failureOf(path string, f *lifecycle.Failure) i18n.Text {
+	return i18n.Textf("[[recipe]]%s of %s: %s", f.Operation, path, f.Reason())
 }
 
 func sameKind(failed string, op lifecycle.Operation) bool {
 	return failed == op.String() || op == lifecycle.Deploy && failed == lifecycle.Initialize.String()
 }
 
-func words(r running, e Ended) string {
+func words(r running, e Ended) i18n.Text {
 	switch {
 	case r.cancelled:
 		return supersessionWords[r.superseded]
 	case e.Error != "":
 		return e.Error
 	}
-	return "exit code " + itoa(e.ExitCode)
+	return i18n.Textf("exit code %d", e.ExitCode)
 }
 
 // outcome returns the reason for the state change after a recipe.
@@ -503,10 +509,11 @@ func (a *Agent) cancelRecipe(by supersession) {
 }
 
 // dequeue answers the message at a position of the queue without handling it.
-func (a *Agent) dequeue(k int, o message.Outcome, reason string) {
+func (a *Agent) dequeue(k int, o message.Outcome, reason i18n.Text) {
 	m := a.queue[k].msg
 	a.queue, a.dirty = slices.Delete(slices.Clone(a.queue), k, k+1), true
-	r := &message.RequestResult{Request: m.ID, Outcome: o, Reason: reason}
+	r := &message.RequestResult{Request: m.ID, Outcome: o}
+	r.SetReason(reason)
 	if b, ok := m.Body.(*message.InstanceRequest); ok {
 		r.Path = b.Path
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/bus"
 )
@@ -44,7 +45,7 @@ func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 	s, err := h.toOther(until, e)
 	answer := agent.Switched{For: e.For}
 	if err != nil {
-		answer.Error = err.Error()
+		answer.Error = i18n.FromError(err)
 		h.c.Log.Error("cannot use the other broker", "error", err)
 	}
 	if s != nil && h.c.Switched != nil {

@@ -201,7 +201,7 @@ func (p *probes) read(e agent.ReadProbes) {
 	if !p.h.c.Probes {
 		r.Reason = "its agent runs no checks"
 	}
-	reason := short(process.Mask(r.Reason.String(), p.h.masked()))
+	reason := r.Reason.Mask(func(text string) string { return short(process.Mask(text, p.h.masked())) })
 	p.h.loop.Post(agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: reason})
 }
 

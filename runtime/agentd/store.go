@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -24,7 +25,7 @@ import (
 func (h *effectHandler) checkFiles(e agent.CheckFiles) {
 	answer := agent.FilesChecked{ID: e.ID}
 	if err := files.Check(e.Files, h.c.MaxRecipeBytes); err != nil {
-		answer.Error = err.Error()
+		answer.Error = i18n.FromError(err)
 	} else {
 		answer.Missing = h.blobs.Missing(e.Files)
 	}
@@ -41,7 +42,7 @@ func (h *effectHandler) storeChunk(e agent.StoreChunk) {
 	}
 	answer := agent.ChunkStored{SHA256: e.Chunk.SHA256, Complete: whole}
 	if err != nil {
-		answer.Error = err.Error()
+		answer.Error = i18n.FromError(err)
 	}
 	h.loop.Post(answer)
 }
@@ -58,7 +59,7 @@ func (h *effectHandler) writeProbes(e agent.WriteProbes) {
 		err = files.GivePrivate(dir, uid, gid)
 	}
 	if err != nil {
-		answer.Error = err.Error()
+		answer.Error = i18n.FromError(err)
 	}
 	h.probes.add(func(context.Context) { h.probes.reload(e.Place.Path) })
 	h.loop.Post(answer)
@@ -73,7 +74,7 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 	answer := agent.Written{ID: e.ID}
 	dir := files.Dir(h.c.Dir, plugin.Reserved, e.View.Path)
 	if err := files.Add(dir, e.Files, h.c.MaxRecipeBytes, h.blobs.Open); err != nil {
-		answer.Error = err.Error()
+		answer.Error = i18n.FromError(err)
 		h.loop.Post(answer)
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/status"
 )
 
@@ -62,9 +63,19 @@ type Record struct {
 	Operation string    `json:"operation,omitempty"` // the id of the operation that caused it
 	From      string    `json:"from,omitempty"`      // the state before a change
 	To        string    `json:"to,omitempty"`        // the state after a change
-	Text      string    `json:"text,omitempty"`
+	Text      i18n.Text `json:"text,omitempty"`
 	Failed    bool      `json:"failed,omitempty"` // the change leaves a failure, or the operation is refused
 	Seq       uint64    `json:"seq,omitempty"`    // newer records have higher numbers
 
+	Action status.Action `json:"action,omitzero"` // what was requested or changed; earlier versions wrote none
+
 	Run status.CommandRun `json:"-"` // as in the store; clients have it in Text
+}
+
+// Did returns the action of a record of any version.
+func (r Record) Did() status.Action {
+	if r.Action.Verb != "" {
+		return r.Action
+	}
+	return status.OlderAction(r.Kind, r.Text.String())
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -70,6 +71,8 @@ type Reason struct {
 	Lasted  time.Duration // how long that has run; 0 if it is not known
 	Wanted  lifecycle.State
 	Upgrade message.Upgrade
+
+	Text i18n.Text `json:",omitempty"` // Word as a value, or Other for ReadyWhen
 }
 
 // Verb is a kind of action for the user.
@@ -269,7 +272,7 @@ func (w *why) working(s *manager.Status) []Reason {
 	case s.Service && s.State == lifecycle.Starting:
 		r.Code = Awaited
 		if check := w.readyWords(s); check != "" {
-			r.Behind = []Reason{{Code: ReadyWhen, Path: s.Path, State: s.State, Other: check}}
+			r.Behind = []Reason{{Code: ReadyWhen, Path: s.Path, State: s.State, Other: check.String(), Text: check}}
 		}
 	case w.stuck(s):
 		r.Behind = []Reason{{Code: MustReturn, Path: s.Path, State: s.State}}

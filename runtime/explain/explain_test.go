@@ -198,18 +198,18 @@ func TestCatalogue(t *testing.T) {
 		Printed, Crashes, Awaited, ReadyWhen, MustReturn, Requested, Queued, Draining, Outdated, ForOthers, ReplayWaits,
 	}
 	for _, c := range codes {
-		if sentences()[c] == "" {
+		if (Reason{Code: c, Other: "/vm"}).Words() == "" {
 			t.Errorf("%s has no sentence", c)
 		}
 	}
 	verbs := []Verb{Start, Deploy, Add, Declare, Bind, Loosen, LookInto, Revive, UseRun, Admit, Await}
 	for _, v := range verbs {
-		if advices()[v] == "" {
+		if (Advice{Verb: v}).Words() == "" {
 			t.Errorf("%s has no words", v)
 		}
 	}
-	if len(codes) != len(sentences()) || len(verbs) != len(advices()) {
-		t.Error("the catalogue has unused texts")
+	if (Reason{Code: "other"}).Words() != "" || (Advice{Verb: "other"}).Words() != "" {
+		t.Error("an unknown code or verb has a text")
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -94,12 +95,12 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 		r := Reason{Code: Gives, Path: o.Path, State: o.State, Prefix: prefix}
 		switch {
 		case len(o.Draining) > 0:
-			r.Word = Word(*o)
+			r.Word, r.Text = i18n.Split(Word(*o))
 		case o.State == lifecycle.DeployedStarted && o.Unreachable == nil:
 			r.Code = OnItsWay
 		default:
 			if r.Behind = w.reasons(o); !o.Machine && Failing(*o) {
-				r.Word = failingWord
+				r.Word, r.Text = i18n.Split(failingWord)
 			}
 		}
 		list = append(list, r)

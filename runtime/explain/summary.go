@@ -1,9 +1,10 @@
 package explain
 
 import (
-	"strings"
+	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -105,7 +106,7 @@ func Failing(s manager.Status) bool {
 		return s.State == lifecycle.Starting
 	case restarts(s):
 		return true
-	case s.State.Transitive(), f.Message == "cancelled":
+	case s.State.Transitive(), f.Kind == lifecycle.Cancelled:
 		return false
 	case s.State == lifecycle.DeployedStarted:
 		return f.Operation == lifecycle.Update.String() || f.Operation == lifecycle.Deploy.String()
@@ -136,43 +137,30 @@ func Pending(s manager.Status) bool {
 
 // Summary is the state of an instance in one line.
 type Summary struct {
-	Word string // see Word
-	// Reasons are short English sentences, the most important first.
-	Reasons []string
+	Word i18n.Text // see Word
+	// Reasons are short sentences, the most important first.
+	Reasons []i18n.Text
 	// Output is the last line that a failed recipe or service printed.
 	Output string
 }
 
-// Reason returns the reasons and the output. say translates a sentence, such as locale.Book.Say; nil is English.
-func (s Summary) Reason(say func(string) string) string {
-	parts := make([]string, 0, len(s.Reasons)+1)
-	for _, r := range s.Reasons {
-		if say != nil {
-			r = say(r)
-		}
-		parts = append(parts, r)
-	}
-	if s.Output != "" { // it says more than the counts that follow the first reason
-		at := min(1, len(parts))
-		parts = append(parts[:at:at], append([]string{s.Output}, parts[at:]...)...)
-	}
-	return strings.Join(parts, ", ")
+// Reason returns the reasons and the output, which says more than the counts that follow the first reason.
+func (s Summary) Reason() i18n.Text {
+	return i18n.Join(", ", slices.Insert(slices.Clone(s.Reasons), min(1, len(s.Reasons)), i18n.Raw(s.Output))...)
 }
 
-// String returns the word and the reason, such as "crashed: exit 1, no such table, next try in 4s".
-func (s Summary) String() string {
-	if reason := s.Reason(nil); reason != "" {
-		return s.Word + ": " + reason
-	}
-	return s.Word
-}
+// Words returns the word and the reason, such as "crashed: exit 1, no such table, next try in 4s".
+func (s Summary) Words() i18n.Text { return i18n.Join(": ", s.Word, s.Reason()) }
+
+// String returns Words in English.
+func (s Summary) String() string { return s.Words().String() }
 
 // Summary returns the word for the state of an instance, and why it is so now.
 func (p *Present) Summary(s manager.Status) Summary {
 	sum := Summary{Word: Word(s)}
 	switch {
 	case s.Unknown || s.Unreachable != nil && !s.Machine:
-		sum.Reasons = []string{Doubt(s)}
+		sum.Reasons = []i18n.Text{Doubt(s)}
 	case Failing(s) && s.Failure != nil:
 		sum.Reasons, sum.Output = p.failureWords(s), s.Failure.Output()
 	default:

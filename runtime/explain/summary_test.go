@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -68,10 +70,10 @@ func TestPresent(t *testing.T) {
 	for _, c := range cases {
 		c.app.Path, c.app.Component, c.db.Path, c.db.Component = "/vm/app", "App", "/vm/db", "Db"
 		p := At(now, g, []status{{Path: "/vm", Component: "VM", Machine: true, State: started}, c.app, c.db})
-		s, say := p.Summary(c.app), locale.French().Say
-		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n", c.name, Failing(c.app), s, say(s.Word), s.Reason(say))
-		for _, line := range p.Why("/vm/app").Lines() {
-			fmt.Fprintf(&out, "  %s\n  %s\n", line, say(line))
+		s, say := p.Summary(c.app), func(text i18n.Text) string { return locale.In(diag.French, text) }
+		fmt.Fprintf(&out, "# %s (failing: %v)\n%s\n%s : %s\n", c.name, Failing(c.app), s, say(s.Word), say(s.Reason()))
+		for _, line := range p.Why("/vm/app").Outline() {
+			fmt.Fprintf(&out, "  %s\n  %s\n", line.Text, say(line.Words))
 		}
 		out.WriteString("\n")
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -13,66 +14,61 @@ import (
 )
 
 // Word returns the short name of the present state of an instance, such as "started", "start failed" or "outdated".
-func Word(s manager.Status) string {
+func Word(s manager.Status) i18n.Text {
 	switch {
 	case s.Unknown:
-		return "not known"
+		return "[[state]]not known"
 	case s.Unreachable != nil && !s.Machine:
-		return "unreachable"
+		return "[[state]]unreachable"
 	case !s.Machine && s.Failure != nil && Failing(s):
 		return failedWord(s.Failure.Operation)
 	case len(s.Draining) > 0:
-		return "draining"
+		return "[[state]]draining"
 	case s.State != lifecycle.DeployedStarted:
 	case Needs(s) != message.UpToDate:
-		return "outdated"
+		return "[[state]]outdated"
 	case s.Job:
-		return "done"
+		return "[[state]]done"
 	}
-	return s.State.Word()
+	return s.State.Words()
 }
 
-func failedWord(operation string) string {
+func failedWord(operation string) i18n.Text {
 	switch operation {
 	case lifecycle.Crashed:
-		return "crashed"
+		return "[[state]]crashed"
 	case lifecycle.Unready:
-		return "not ready"
-	case lifecycle.Initialize.String(), lifecycle.Deploy.String():
-		return "deploy failed"
-	case lifecycle.Start.String():
-		return "start failed"
-	case lifecycle.Update.String():
-		return "update failed"
-	case lifecycle.Stop.String():
-		return "stop failed"
-	case lifecycle.Undeploy.String():
-		return "undeploy failed"
+		return "[[state]]not ready"
+	case lifecycle.Initialize.String():
+		operation = lifecycle.Deploy.String()
 	}
-	return "failed"
+	if _, err := lifecycle.ParseOperation(operation); err == nil {
+		return message.FailedWords(operation)
+	}
+	return "[[state]]failed"
 }
 
 // Doubt explains why a started instance may not work; "" if nothing indicates this.
-func Doubt(s manager.Status) string {
+func Doubt(s manager.Status) i18n.Text {
 	switch {
 	case s.Unknown:
 		return "its agent or the manager has not answered"
 	case s.Unreachable != nil && !s.Machine:
-		return "its machine " + s.Unreachable.Machine + " does not answer"
+		return i18n.Textf("its machine %s does not answer", s.Unreachable.Machine)
 	case len(s.UsesUnreachable) > 0:
-		return "uses an unreachable " + strings.Join(s.UsesUnreachable, ", ")
+		return i18n.Textf("uses an unreachable %s", strings.Join(s.UsesUnreachable, ", "))
 	}
 	return ""
 }
 
 // failureWords describes a present failure: what happened, how often, and what follows.
-func (p *Present) failureWords(s manager.Status) []string {
+func (p *Present) failureWords(s manager.Status) []i18n.Text {
 	f := s.Failure
-	list := []string{f.Message}
+	list := []i18n.Text{f.Reason()}
 	if s.Crashes > 1 {
 		list = append(list, crashWords(s.Crashes))
 	}
-	switch again := f.Again(p.now); {
+	switch again := f.Retry(p.now); {
 	case restarts(s):
 		list = append(list, "starting again")
 	case !f.Next.IsZero() && p.now.IsZero():
@@ -86,19 +82,19 @@ func (p *Present) failureWords(s manager.Status) []string {
 	return list
 }
 
-func crashWords(n int) string {
+func crashWords(n int) i18n.Text {
 	if n == 1 {
 		return "1 crash"
 	}
-	return fmt.Sprintf("%d crashes", n)
+	return i18n.Textf("%d crashes", n)
 }
 
 // progressWords describes an instance that has no present failure.
-func (p *Present) progressWords(s *manager.Status) []string {
-	list := []string{Doubt(*s)}
+func (p *Present) progressWords(s *manager.Status) []i18n.Text {
+	list := []i18n.Text{Doubt(*s)}
 	switch {
 	case len(s.Draining) > 0:
-		list = append(list, "waits for "+pathWords(s.Draining))
+		list = append(list, i18n.Textf("waits for %s", pathWords(s.Draining)))
 	case !s.Replay.IsZero():
 		list = append(list, "deployed again after a pause: its machine keeps losing its disk")
 	case Pending(*s):
@@ -108,27 +104,27 @@ func (p *Present) progressWords(s *manager.Status) []string {
 	case s.State == lifecycle.Unresolved:
 		list = append(list, p.importWords(s))
 	case s.State == lifecycle.WaitingForAncestor:
-		list = append(list, "waits for "+model.Parent(s.Path))
+		list = append(list, i18n.Textf("waits for %s", model.Parent(s.Path)))
 	}
 	list = append(list, upgradeWords(Needs(*s)))
 	if s.Crashes > 0 {
 		list = append(list, crashWords(s.Crashes))
 	}
-	return slices.DeleteFunc(list, func(text string) bool { return text == "" })
+	return slices.DeleteFunc(list, func(text i18n.Text) bool { return text == "" })
 }
 
 // queueWords describes what a request waits for.
-func (p *Present) queueWords(s *manager.Status) []string {
+func (p *Present) queueWords(s *manager.Status) []i18n.Text {
 	if o := p.ahead(s); o != nil {
-		return []string{"waits for the " + recipeOf(o) + " recipe of " + o.Path, durationWords(p.lasted(o))}
+		return []i18n.Text{i18n.Textf("waits for the %s recipe of %s", recipeOf(o), o.Path), durationWords(p.lasted(o))}
 	}
 	if machine := p.machineAbove(s); machine != nil && machine.State != lifecycle.DeployedStarted {
-		return []string{"waits for its machine"}
+		return []i18n.Text{"waits for its machine"}
 	}
-	return []string{requestWords(*s.Requested)}
+	return []i18n.Text{requestWords(*s.Requested)}
 }
 
-func requestWords(wanted lifecycle.State) string {
+func requestWords(wanted lifecycle.State) i18n.Text {
 	switch wanted {
 	case lifecycle.DeployedStarted:
 		return "start requested"
@@ -139,10 +135,10 @@ func requestWords(wanted lifecycle.State) string {
 }
 
 // busyWords describes an operation in progress.
-func (p *Present) busyWords(s *manager.Status) []string {
-	list := []string{durationWords(p.lasted(s))}
+func (p *Present) busyWords(s *manager.Status) []i18n.Text {
+	list := []i18n.Text{durationWords(p.lasted(s))}
 	if f := s.Failure; f != nil && f.Tries > 0 && s.State == lifecycle.Starting {
-		list = append(list, fmt.Sprintf("try %d", f.Tries+1))
+		list = append(list, i18n.Textf("try %d", f.Tries+1))
 	}
 	if p.stuck(s) {
 		list = append(list, "a start recipe must return")
@@ -151,7 +147,7 @@ func (p *Present) busyWords(s *manager.Status) []string {
 }
 
 // readyWords names the check of a service that has been starting for a while; "" for other instances.
-func (p *Present) readyWords(s *manager.Status) string {
+func (p *Present) readyWords(s *manager.Status) i18n.Text {
 	const slow = 3 * time.Second
 	if !s.Service || s.State != lifecycle.Starting || p.graph == nil || p.lasted(s) < slow {
 		return ""
@@ -162,13 +158,13 @@ func (p *Present) readyWords(s *manager.Status) string {
 	case model.ReadyExec:
 		return "ready when its check succeeds"
 	case model.ReadyHTTP:
-		return "ready when its port answers GET " + ready.Arg
+		return i18n.Textf("ready when its port answers GET %s", ready.Arg)
 	}
 	return "ready when it listens on its port"
 }
 
 // importWords names the mandatory imports that are missing now; "" for none.
-func (p *Present) importWords(s *manager.Status) string {
+func (p *Present) importWords(s *manager.Status) i18n.Text {
 	var names []string
 	for _, g := range p.missing(s) {
 		names = append(names, g.name)
@@ -176,11 +172,11 @@ func (p *Present) importWords(s *manager.Status) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "waits for " + strings.Join(names, ", ")
+	return i18n.Textf("waits for %s", strings.Join(names, ", "))
 }
 
-func upgradeWords(u message.Upgrade) string {
-	return [...]string{
+func upgradeWords(u message.Upgrade) i18n.Text {
+	return [...]i18n.Text{
 		message.Copy:     "needs its new files",
 		message.Reload:   "needs a reload",
 		message.Restart:  "needs a restart",
@@ -198,14 +194,14 @@ func pathWords(paths []string) string {
 }
 
 // durationWords returns a duration that reads alike in English and French; "" below a second.
-func durationWords(d time.Duration) string {
+func durationWords(d time.Duration) i18n.Text {
 	switch {
 	case d < time.Second:
 		return ""
 	case d < 2*time.Minute:
-		return fmt.Sprintf("%d s", int(d.Seconds()))
+		return i18n.Textf("%d s", int(d.Seconds()))
 	case d < 2*time.Hour:
-		return fmt.Sprintf("%d min", int(d.Minutes()))
+		return i18n.Textf("%d min", int(d.Minutes()))
 	}
-	return fmt.Sprintf("%d h", int(d.Hours()))
+	return i18n.Textf("%d h", int(d.Hours()))
 }

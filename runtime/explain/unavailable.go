@@ -1,12 +1,13 @@
 package explain
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // NotStartable explains why an instance cannot be started; "" if it can.
-func NotStartable(s lifecycle.State) string {
+func NotStartable(s lifecycle.State) i18n.Text {
 	if s == lifecycle.DeployedStarted {
 		return "it is started"
 	}
@@ -14,7 +15,7 @@ func NotStartable(s lifecycle.State) string {
 }
 
 // NotStoppable explains why an instance cannot be stopped; "" if it can.
-func NotStoppable(s lifecycle.State, machine bool) string {
+func NotStoppable(s lifecycle.State, machine bool) i18n.Text {
 	switch {
 	case machine:
 		return "a machine cannot be stopped, only undeployed"
@@ -25,7 +26,7 @@ func NotStoppable(s lifecycle.State, machine bool) string {
 }
 
 // NotDeployed explains why an instance cannot be undeployed; "" if it can.
-func NotDeployed(s lifecycle.State) string {
+func NotDeployed(s lifecycle.State) i18n.Text {
 	if s == lifecycle.NotDeployed {
 		return "it is not deployed"
 	}
@@ -33,7 +34,7 @@ func NotDeployed(s lifecycle.State) string {
 }
 
 // NotForRollout explains why a rollout cannot be paused, continued, promoted or aborted; "" if it can.
-func NotForRollout(r manager.RolloutStatus, op manager.Op) string {
+func NotForRollout(r manager.RolloutStatus, op manager.Op) i18n.Text {
 	switch paused := r.State == manager.RolloutPaused; {
 	case !r.Open():
 		return "no rollout is open"
@@ -44,7 +45,7 @@ func NotForRollout(r manager.RolloutStatus, op manager.Op) string {
 	case op == manager.PromoteRollout{} && r.Stage == "":
 		return "the rollout is not at a gate"
 	case op == manager.AbortRollout{} && r.NoReturn != "":
-		return "past the point of no return: " + r.NoReturn
+		return i18n.Textf("past the point of no return: %s", r.NoReturn)
 	case op == manager.AbortRollout{} && r.Returning:
 		return "this is the way back"
 	}

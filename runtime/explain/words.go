@@ -2,100 +2,154 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// sentences returns one sentence for each code. The words in braces are replaced by data of the reason.
-func sentences() map[Code]string {
-	return map[Code]string{
-		Unknown:         "there is no instance {path}",
-		Started:         "{path} is started",
-		Busy:            "{path} is {state}: wait until that is over",
-		NotAsked:        "{path} is not deployed: no deployment was requested, or the request is on its way",
-		Stopped:         "{path} is {state}: it starts on request",
-		ParentFirst:     "{path} is {state}: {other}, above it, must be started first",
-		MachineDown:     "{path} cannot run: its machine {other} is not deployed",
-		MachineBusy:     "{path} waits for its machine {other}",
-		MachineSilent:   "the agent of {other} does not answer: its instances may or may not run",
-		SetupFailed:     "the set-up of {other} failed: no recipe runs there",
-		Missing:         "{path} waits for {prefix}",
-		Gives:           "{path} could give {prefix}, but it is {state}",
-		OnItsWay:        "{path} is started: {prefix} is on its way",
-		NobodyGives:     "no instance can give {prefix}",
-		ForOthers:       "{path} gives {prefix} only to {types}",
-		External:        "{prefix} comes from another application, but no bound application exports it",
-		Deadlock:        "each of these instances waits for the next one: {cycle}",
-		Failed:          "the last try failed: {failure}",
-		Retried:         "it is tried again automatically: try {count}",
-		Done:            "{path} has done its work",
-		Unreachable:     "{path} is unreachable: the agent of its machine {other} does not answer",
-		Withdrawn:       "the exports of {path} are withdrawn until it is reachable again",
-		UsesUnreachable: "{path} uses {other}, which is unreachable",
-		More:            "{count} more could give {prefix}",
-		Printed:         "its last output: {output}",
-		Crashes:         "crashes since its last requested start: {count}",
-		Awaited:         "{path} is starting: its service is not ready yet",
-		ReadyWhen:       "{other}",
-		MustReturn:      "a start recipe must return: a server that stays in the foreground blocks its machine",
-		Requested:       "{request} for {path}: its agent has not answered yet",
-		Queued:          "{path} waits for the {recipe} recipe of {other}",
-		ReplayWaits:     "{path} is deployed again after a pause: its machine keeps losing its disk",
-		Draining:        "{path} is draining: it stops when {other} no longer uses it",
-		Outdated:        "{path} is outdated: {upgrade}",
-	}
-}
-
 // failingWord stands for any failure in a sentence.
-const failingWord = "failing"
+const failingWord = "[[state]]failing"
 
-func advices() map[Verb]string {
-	return map[Verb]string{
-		Start:    "start {path}",
-		Deploy:   "deploy {path}",
-		Add:      "add an instance of {component}",
-		Declare:  "let a component export {prefix}",
-		Admit:    "add an instance like {path} with for: {component}",
-		Bind:     "bind {prefix} to an application that exports it",
-		Loosen:   "make the import of {prefix} by {component} optional",
-		LookInto: "look into what failed at {path}",
-		Revive:   "see whether the machine {path} runs and reaches the broker",
-		Await:    "wait until the engine runs {path} again: its instances then come back by themselves",
-		UseRun:   "if it is a server, write its command as run = ... in recipe.properties of {component}",
-	}
-}
+// String returns Words in English.
+func (r Reason) String() string { return r.Words().String() }
 
-// String returns the reason as one sentence.
-func (r Reason) String() string {
-	failure, output := "", ""
-	if f := r.Fail; f != nil {
-		failure, output = f.String(), f.Cause.Output
-		if r.Code == Failed && (f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready) {
-			return failure // it was no try
-		}
-	}
-	s := strings.NewReplacer(
-		"{path}", r.Path, "{state}", cmp.Or(r.Word, r.State.Word()), "{other}", r.Other, "{prefix}", r.Prefix,
-		"{cycle}", strings.Join(r.Cycle, " → "), "{count}", fmt.Sprint(r.Count), "{failure}", failure,
-		"{types}", strings.Join(r.Types, ", "),
-		"{output}", output, "{recipe}", r.Recipe, "{request}", requestWords(r.Wanted), "{upgrade}", upgradeWords(r.Upgrade),
-	).Replace(sentences()[r.Code])
+// Words returns the reason as one sentence.
+func (r Reason) Words() i18n.Text {
+	text := cmp.Or(r.aboutState(), r.aboutImports(), r.aboutFailure())
 	if lasted := durationWords(r.Lasted); lasted != "" {
-		s += "  (" + lasted + ")" // two blanks end a sentence for its translation
+		return i18n.Textf("%s  (%s)", text, lasted)
 	}
-	return s
+	return text
 }
 
-// String returns the advice as a short text.
-func (a Advice) String() string {
-	return strings.NewReplacer("{path}", a.Path, "{component}", a.Component, "{prefix}", a.Prefix).Replace(advices()[a.Verb])
+func (r Reason) state() i18n.Text { return cmp.Or(i18n.Merge(r.Word, r.Text), r.State.Words()) }
+
+func (r Reason) aboutState() i18n.Text {
+	switch r.Code {
+	case Unknown:
+		return i18n.Textf("there is no instance %s", r.Path)
+	case Started:
+		return i18n.Textf("%s is started", r.Path)
+	case Busy:
+		return i18n.Textf("%s is %s: wait until that is over", r.Path, r.state())
+	case NotAsked:
+		return i18n.Textf("%s is not deployed: no deployment was requested, or the request is on its way", r.Path)
+	case Stopped:
+		return i18n.Textf("%s is %s: it starts on request", r.Path, r.state())
+	case ParentFirst:
+		return i18n.Textf("%s is %s: %s, above it, must be started first", r.Path, r.state(), r.Other)
+	case MachineDown:
+		return i18n.Textf("%s cannot run: its machine %s is not deployed", r.Path, r.Other)
+	case MachineBusy:
+		return i18n.Textf("%s waits for its machine %s", r.Path, r.Other)
+	case MachineSilent:
+		return i18n.Textf("the agent of %s does not answer: its instances may or may not run", r.Other)
+	case SetupFailed:
+		return i18n.Textf("the set-up of %s failed: no recipe runs there", r.Other)
+	case Retried:
+		return i18n.Textf("it is tried again automatically: try %d", r.Count)
+	case Done:
+		return i18n.Textf("%s has done its work", r.Path)
+	case Unreachable:
+		return i18n.Textf("%s is unreachable: the agent of its machine %s does not answer", r.Path, r.Other)
+	case Crashes:
+		return i18n.Textf("crashes since its last requested start: %d", r.Count)
+	case Awaited:
+		return i18n.Textf("%s is starting: its service is not ready yet", r.Path)
+	case ReadyWhen:
+		return i18n.Merge(r.Other, r.Text)
+	case MustReturn:
+		return "a start recipe must return: a server that stays in the foreground blocks its machine"
+	case Requested:
+		return i18n.Textf("%s for %s: its agent has not answered yet", requestWords(r.Wanted), r.Path)
+	case Queued:
+		return i18n.Textf("%s waits for the %s recipe of %s", r.Path, r.Recipe, r.Other)
+	case ReplayWaits:
+		return i18n.Textf("%s is deployed again after a pause: its machine keeps losing its disk", r.Path)
+	case Draining:
+		return i18n.Textf("%s is draining: it stops when %s no longer uses it", r.Path, r.Other)
+	case Outdated:
+		return i18n.Textf("%s is outdated: %s", r.Path, upgradeWords(r.Upgrade))
+	}
+	return ""
+}
+
+func (r Reason) aboutImports() i18n.Text {
+	switch r.Code {
+	case Missing:
+		return i18n.Textf("%s waits for %s", r.Path, r.Prefix)
+	case Gives:
+		return i18n.Textf("%s could give %s, but it is %s", r.Path, r.Prefix, r.state())
+	case OnItsWay:
+		return i18n.Textf("%s is started: %s is on its way", r.Path, r.Prefix)
+	case NobodyGives:
+		return i18n.Textf("no instance can give %s", r.Prefix)
+	case ForOthers:
+		return i18n.Textf("%s gives %s only to %s", r.Path, r.Prefix, strings.Join(r.Types, ", "))
+	case External:
+		return i18n.Textf("%s comes from another application, but no bound application exports it", r.Prefix)
+	case Deadlock:
+		return i18n.Textf("each of these instances waits for the next one: %s", strings.Join(r.Cycle, " → "))
+	case Withdrawn:
+		return i18n.Textf("the exports of %s are withdrawn until it is reachable again", r.Path)
+	case UsesUnreachable:
+		return i18n.Textf("%s uses %s, which is unreachable", r.Path, r.Other)
+	case More:
+		return i18n.Textf("%d more could give %s", r.Count, r.Prefix)
+	}
+	return ""
+}
+
+func (r Reason) aboutFailure() i18n.Text {
+	switch f := cmp.Or(r.Fail, &lifecycle.Failure{}); {
+	case r.Code == Printed:
+		return i18n.Textf("its last output: %s", f.Cause.Output)
+	case r.Code != Failed:
+		return ""
+	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready: // it was no try
+		return f.Words()
+	default:
+		return i18n.Textf("the last try failed: %s", f)
+	}
+}
+
+// String returns Words in English.
+func (a Advice) String() string { return a.Words().String() }
+
+// Words returns the advice as a short text.
+func (a Advice) Words() i18n.Text {
+	switch a.Verb {
+	case Start:
+		return i18n.Textf("start %s", a.Path)
+	case Deploy:
+		return i18n.Textf("deploy %s", a.Path)
+	case Add:
+		return i18n.Textf("add an instance of %s", a.Component)
+	case Declare:
+		return i18n.Textf("let a component export %s", a.Prefix)
+	case Admit:
+		return i18n.Textf("add an instance like %s with for: %s", a.Path, a.Component)
+	case Bind:
+		return i18n.Textf("bind %s to an application that exports it", a.Prefix)
+	case Loosen:
+		return i18n.Textf("make the import of %s by %s optional", a.Prefix, a.Component)
+	case LookInto:
+		return i18n.Textf("look into what failed at %s", a.Path)
+	case Revive:
+		return i18n.Textf("see whether the machine %s runs and reaches the broker", a.Path)
+	case Await:
+		return i18n.Textf("wait until the engine runs %s again: its instances then come back by themselves", a.Path)
+	case UseRun:
+		return i18n.Textf("if it is a server, write its command as run = ... in recipe.properties of %s", a.Component)
+	}
+	return ""
 }
 
 // Line is a line of an answer.
 type Line struct {
-	Text string
+	Text  string // Words in English
+	Words i18n.Text
 	// Failed is the path of the instance whose failure the line describes; "" for other lines.
 	Failed string
 }
@@ -114,13 +168,13 @@ func (a Answer) Outline() (lines []Line) {
 		lines = r.lines(lines, "")
 	}
 	for _, advice := range a.Advice {
-		lines = append(lines, Line{Text: "→ " + advice.String()})
+		lines = append(lines, newLine("→ ", advice))
 	}
 	return lines
 }
 
 func (r Reason) lines(lines []Line, indent string) []Line {
-	line := Line{Text: indent + r.String()}
+	line := newLine(indent, r)
 	if r.Fail != nil {
 		line.Failed = r.Path
 	}
@@ -129,4 +183,9 @@ func (r Reason) lines(lines []Line, indent string) []Line {
 		lines = b.lines(lines, indent+"  ")
 	}
 	return lines
+}
+
+func newLine(margin string, content i18n.Worded) Line {
+	words := i18n.Textf("%s%s", margin, content)
+	return Line{Text: words.String(), Words: words}
 }

@@ -4,7 +4,6 @@ package lifecycle
 import (
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 )
@@ -69,8 +68,10 @@ var stateWords = [...]i18n.Text{
 	Problem:            "[[state]]problem",
 }
 
-// Word returns Words in English.
-func (s State) Word() string { return s.Words().String() }
+// Word returns the short name in English, as scenarios and commands spell it.
+func (s State) Word() string {
+	return s.Words().Translate(func(english string, _ []string) string { return english })
+}
 
 // Words returns a short name for users. As an argument of a text, a state gives this name and not that of String.
 func (s State) Words() i18n.Text {
@@ -173,91 +174,3 @@ func ParseOperation(name string) (Operation, error) {
 	}
 	return Initialize, fmt.Errorf("read an operation: %q is none of %s", name, strings.Join(operationNames[:], ", "))
 }
-
-// Failure is the last failure of an instance (LC-140). It is immutable.
-type Failure struct {
-	Time      time.Time
-	Operation string // a recipe, or an operation on a machine
-	Request   string // ID of the request, if any
-	ExitCode  int
-	Message   string
-
-	// A failed start is tried again (restart in recipe.properties).
-	Tries int       // number of failed starts in a row, including this one
-	Most  int       // maximum number of tries; 0 for no limit
-	Next  time.Time // time of the next try; zero for none
-	// Persistent means that a service has been failing for so long that callers should not wait for its next tries.
-	Persistent bool `json:",omitempty"`
-
-	Cause Cause `json:",omitzero"`
-}
-
-// Operations of the failures of a service that had been ready. One that never was has failed its start.
-const (
-	Crashed = "run"   // its process ended
-	Unready = "ready" // its process runs, but does not pass its check
-)
-
-// Finished is the operation of a Failure that is none: the program of an image has ended as expected. Its instance
-// stays started like a job. Only agents and the manager see it.
-const Finished = "finish"
-
-// Cause is what the output of a recipe or of a service tells about its failure.
-type Cause struct {
-	Output string `json:"output,omitempty"` // the last line that is not empty, with secrets masked
-	File   string `json:"file,omitempty"`   // relative to the folder of the recipe, such as "scripts/start.sh"
-	Line   int    `json:"line,omitempty"`   // from 1; 0 if it is not known
-}
-
-// String returns the operation and the reason, and the number of tries if no other one follows.
-func (f *Failure) String() string {
-	text := f.Operation + ": " + f.Message
-	switch f.Operation {
-	case Crashed:
-		text = "crashed: " + f.Message
-	case Unready:
-		text = "not ready: " + f.Message
-	}
-	if f.Next.IsZero() && f.Tries > 1 {
-		text += ", " + f.Again(time.Time{})
-	}
-	return text
-}
-
-// Output returns the line of its cause; "" if its message has that line.
-func (f *Failure) Output() string {
-	if strings.Contains(f.Message, f.Cause.Output) {
-		return ""
-	}
-	return f.Cause.Output
-}
-
-// Again describes what follows a failed start: "next try in 10s, 2 of 5" or "tried 5 times"; "" when there is no
-// retry.
-func (f *Failure) Again(now time.Time) string {
-	switch {
-	case !f.Next.IsZero():
-		wait := max(0, f.Next.Sub(now))
-		if wait > 0 {
-			wait = max(wait.Round(time.Second), time.Second)
-		}
-		text := "next try in " + wait.String()
-		if f.Most > 0 {
-			text += fmt.Sprintf(", %d of %d", f.Tries+1, f.Most)
-		}
-		return text
-	case f.Tries > 1:
-		return fmt.Sprintf("tried %d times", f.Tries)
-	}
-	return ""
-}
-
-// Retried reports whether another try follows soon. After 8 failures or a persistent one, an instance with unlimited
-// retries counts as failed, so that callers do not wait for it forever.
-func (f *Failure) Retried() bool {
-	const often = 8
-	return f != nil && !f.Next.IsZero() && (f.Most > 0 || f.Tries <= often && !f.Persistent)
-}
-
-// Words returns the operation and the reason.
-func (f *Failure) Words() i18n.Text { return i18n.Raw(f.String()) }

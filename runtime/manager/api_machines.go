@@ -1,5 +1,7 @@
 package manager
 
+import "github.com/roboconf/workbench/internal/i18n"
+
 // Machine describes a machine for a target, before and after its creation. Target, Handler and Properties are fixed
 // when the machine is requested and stay valid until it is gone, even if the target is edited meanwhile (MG-47,
 // TG-116). Properties are the effective ones (TG-20); references such as ${secret:name} are not resolved. Callers
@@ -27,21 +29,21 @@ type MachineCreated struct {
 	App, Path string
 	Gen       int
 	MachineID string
-	Error     string
+	Error     i18n.Text
 }
 
 // MachineConfigured is an event: the set-up ended. Error is "" on success. No recipe runs on the machine before that.
 type MachineConfigured struct {
 	App, Path string
 	Gen       int
-	Error     string
+	Error     i18n.Text
 }
 
 // MachineDelayed is an event: a call to the target failed and will be retried. Error is the reason.
 type MachineDelayed struct {
 	App, Path string
 	Gen       int
-	Error     string
+	Error     i18n.Text
 }
 
 // TerminateMachine is an effect: terminate a machine, delete the queue of its agent, then report MachineTerminated.
@@ -56,7 +58,7 @@ type TerminateMachine struct {
 type MachineTerminated struct {
 	App, Path string
 	Gen       int
-	Error     string
+	Error     i18n.Text
 }
 
 // QueryMachine is an effect: ask the target whether a machine runs. MachineSeen follows (LC-96, LC-112).

@@ -158,19 +158,19 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 	case MachineCreated:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
 		c.Text(&ev.MachineID)
-		c.Text(&ev.Error)
+		c.Sentence(&ev.Error)
 		*p = ev
 	case MachineConfigured:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		c.Text(&ev.Error)
+		c.Sentence(&ev.Error)
 		*p = ev
 	case MachineDelayed:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		c.Text(&ev.Error)
+		c.Sentence(&ev.Error)
 		*p = ev
 	case MachineTerminated:
 		c.about(&ev.App, &ev.Path, &ev.Gen)
-		c.Text(&ev.Error)
+		c.Sentence(&ev.Error)
 		*p = ev
 	case MachineSeen:
 		c.about(&ev.App, &ev.Path, &ev.Gen)

@@ -216,6 +216,12 @@ func (c *coder) failure(p **lifecycle.Failure) {
 			c.Text(&f.Cause.File)
 			codec.Number(c.Coder, &f.Cause.Line)
 		}
+		if c.Format >= 15 {
+			c.Sentence(&f.Text)
+			c.Word((*string)(&f.Kind))
+		} else if c.Reading {
+			f.InferKind()
+		}
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -84,7 +85,7 @@ func (m *Manager) continueDescents(a *app) {
 			before := m.corr
 			m.corr = d.corr
 			for _, err := range m.nextWave(a, &d) {
-				m.do(Finished{ID: d.corr, App: a.name, Outcome: message.Rejected, Reason: err.Error()})
+				m.do(Finished{ID: d.corr, App: a.name, Outcome: message.Rejected, Reason: i18n.FromError(err)})
 			}
 			m.corr, m.dirty = before, true
 		}

@@ -2,10 +2,10 @@ package manager
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -17,15 +17,18 @@ func (m *Manager) create(name string, op Create) []error {
 	t := op.Template
 	switch {
 	case name == "":
-		return []error{fmt.Errorf("create an application: it has no name")}
+		return []error{i18n.Errorf("create an application: it has no name")}
 	case m.apps[name] != nil:
-		return []error{fmt.Errorf("create %s: there is an application of that name already; choose another name or delete it first", name)}
+		return []error{i18n.Errorf("create %s: there is an application of that name already; "+
+			"choose another name or delete it first", name)}
 	case m.damageOf(name) >= 0:
-		return []error{fmt.Errorf("create %s: there is a damaged application of that name; delete it first, or choose another name", name)}
+		return []error{i18n.Errorf("create %s: there is a damaged application of that name; delete it first, "+
+			"or choose another name", name)}
 	case !model.IsAppName(name):
-		return []error{fmt.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, _ - . ( ) or blanks", name)}
+		return []error{i18n.Errorf("create %q: a name begins with a letter or _, followed by letters, digits, "+
+			"_ - . ( ) or blanks", name)}
 	case t == nil || t.Graph == nil:
-		return []error{fmt.Errorf("create %s: its template has no graph", name)}
+		return []error{i18n.Errorf("create %s: its template has no graph", name)}
 	}
 	a := newApp(name, t)
 	a.gens = m.gens[name]
@@ -33,14 +36,14 @@ func (m *Manager) create(name string, op Create) []error {
 		a.descriptor.Description = op.Description
 	}
 	if err := m.foreignPrefix(a); err != nil {
-		return []error{fmt.Errorf("create %s: %w", name, err)}
+		return []error{i18n.Errorf("create %s: %w", name, err)}
 	}
 	if err := a.setRecipes(op.Recipes); err != nil {
-		return []error{fmt.Errorf("create %s: %w", name, err)}
+		return []error{i18n.Errorf("create %s: %w", name, err)}
 	}
 	errs := a.misplacedRoots(t.Instances)
 	if errs != nil {
-		return wrap("create "+name, errs)
+		return wrap(i18n.Textf("create %s", name), errs)
 	}
 	for _, root := range t.Instances {
 		if err := m.insert(a, -1, root); err != nil {
@@ -48,7 +51,7 @@ func (m *Manager) create(name string, op Create) []error {
 		}
 	}
 	if errs != nil {
-		return wrap("create "+name, errs)
+		return wrap(i18n.Textf("create %s", name), errs)
 	}
 	m.apps[name] = a
 	m.copyAssociations(a)
@@ -67,7 +70,8 @@ func (m *Manager) foreignPrefix(a *app) error {
 	}
 	for _, other := range m.names() {
 		if o := m.apps[other]; o.descriptor.ExportsPrefix == prefix && o.template.Name != a.template.Name {
-			return fmt.Errorf("the prefix %s of its external exports is used by %s, which is made from another template, %s; choose another prefix", prefix, other, o.template)
+			return i18n.Errorf("the prefix %s of its external exports is used by %s, "+
+				"which is made from another template, %s; choose another prefix", prefix, other, o.template)
 		}
 	}
 	return m.prefixTaken(a.template, prefix)
@@ -82,9 +86,9 @@ func (m *Manager) describe(a *app, text string) {
 	}
 }
 
-func wrap(what string, errs []error) []error {
+func wrap(what i18n.Text, errs []error) []error {
 	for i, err := range errs {
-		errs[i] = fmt.Errorf("%s: %w", what, err)
+		errs[i] = i18n.Errorf("%s: %w", what, err)
 	}
 	return errs
 }
@@ -105,7 +109,7 @@ func (a *app) misplacedRoots(roots []*model.Instance) []error {
 	names := map[string]bool{}
 	for _, r := range roots {
 		if names[r.Name] {
-			errs = append(errs, fmt.Errorf("two instances have the path /%s", r.Name))
+			errs = append(errs, i18n.Errorf("two instances have the path /%s", r.Name))
 		}
 		names[r.Name] = true
 		errs = append(errs, a.misplaced("", "", r)...)
@@ -119,21 +123,24 @@ func (a *app) misplaced(parent, above string, i *model.Instance) []error {
 	c := a.graph.Component(i.Component)
 	switch {
 	case i.Name == "" || strings.Contains(i.Name, "/"):
-		return []error{fmt.Errorf("%q is no valid instance name: it must not be empty or contain a slash", i.Name)}
+		return []error{i18n.Errorf("%q is no valid instance name: it must not be empty or contain a slash", i.Name)}
 	case c == nil:
-		return []error{fmt.Errorf("%s: the graph has no component %s", path, i.Component)}
+		return []error{i18n.Errorf("%s: the graph has no component %s", path, i.Component)}
 	case parent == "" && len(a.graph.Ancestors(c)) > 0:
-		return []error{fmt.Errorf("%s: %s cannot be a root, it is deployed on %s", path, i.Component, names(a.graph.Ancestors(c)))}
+		return []error{i18n.Errorf("%s: %s cannot be a root, it is deployed on %s",
+			path, i.Component, names(a.graph.Ancestors(c)))}
 	case parent == "" && !a.graph.IsMachine(c):
-		return []error{fmt.Errorf("%s: a root must be a machine, and the installer of %s is not \"target\"", path, i.Component)}
+		return []error{i18n.Errorf("%s: a root must be a machine, and the installer of %s is not \"target\"",
+			path, i.Component)}
 	case parent != "" && !slices.Contains(a.graph.Ancestors(c), a.graph.Component(parent)):
-		return []error{fmt.Errorf("%s: %s may not be deployed on %s, only on %s", path, i.Component, parent, orNothing(names(a.graph.Ancestors(c))))}
+		return []error{i18n.Errorf("%s: %s may not be deployed on %s, only on %s",
+			path, i.Component, parent, orNothing(names(a.graph.Ancestors(c))))}
 	}
 	var errs []error
 	seen := map[string]bool{}
 	for _, child := range i.Children {
 		if seen[child.Name] {
-			errs = append(errs, fmt.Errorf("two instances have the path %s/%s", path, child.Name))
+			errs = append(errs, i18n.Errorf("two instances have the path %s/%s", path, child.Name))
 		}
 		seen[child.Name] = true
 		errs = append(errs, a.misplaced(i.Component, path, child)...)
@@ -149,19 +156,19 @@ func names(list []*model.Component) string {
 	return strings.Join(words, ", ")
 }
 
-func orNothing(s string) string {
+func orNothing(s string) i18n.Text {
 	if s == "" {
 		return "nothing"
 	}
-	return s
+	return i18n.Raw(s)
 }
 
 // add inserts an instance (LC-70).
 func (m *Manager) add(a *app, op Add) []error {
 	if op.Instance == nil {
-		return []error{fmt.Errorf("add below %s: no instance was given", orRoot(op.Parent))}
+		return []error{i18n.Errorf("add below %s: no instance was given", orRoot(op.Parent))}
 	}
-	what := fmt.Sprintf("add %s/%s", op.Parent, op.Instance.Name)
+	what := i18n.Textf("add %s/%s", op.Parent, op.Instance.Name)
 	parent, component := int32(-1), ""
 	if op.Parent != "" {
 		i, ok := a.paths[op.Parent]
@@ -171,7 +178,7 @@ func (m *Manager) add(a *app, op Add) []error {
 		parent, component = i, a.nodes[i].decl.Component
 	}
 	if _, taken := a.paths[op.Parent+"/"+op.Instance.Name]; taken {
-		return []error{fmt.Errorf("%s: an instance of that name is there already; choose another name", what)}
+		return []error{i18n.Errorf("%s: an instance of that name is there already; choose another name", what)}
 	}
 	if errs := a.misplaced(component, op.Parent, op.Instance); errs != nil {
 		return wrap(what, errs)
@@ -180,7 +187,7 @@ func (m *Manager) add(a *app, op Add) []error {
 		m.endFormerModel(a, a.nodes[parent].host)
 	}
 	if err := m.insert(a, parent, op.Instance); err != nil {
-		return []error{fmt.Errorf("%s: %w", what, err)}
+		return []error{i18n.Errorf("%s: %w", what, err)}
 	}
 	top := a.paths[op.Parent+"/"+op.Instance.Name]
 	if op.SurgeOf != "" {
@@ -194,18 +201,18 @@ func (m *Manager) add(a *app, op Add) []error {
 	return nil
 }
 
-func orRoot(path string) string {
+func orRoot(path string) i18n.Text {
 	if path == "" {
 		return "the root"
 	}
-	return path
+	return i18n.Raw(path)
 }
 
 // announce reports a new subtree to users, and to its agent if that has a model already.
 func (m *Manager) announce(a *app, top int32) {
 	m.touch(a)
 	for _, d := range a.below(top) {
-		m.do(Changed{App: a.name, Path: a.nodes[d].path, Created: true, Cause: "added", ID: m.corr})
+		m.do(Changed{App: a.name, Path: a.nodes[d].path, Created: true, Cause: "[[instance]]added", ID: m.corr})
 	}
 	n := &a.nodes[top]
 	h := a.hostOf(top)
@@ -234,7 +241,7 @@ func (m *Manager) remove(a *app, op Remove) error {
 	}
 	if d, deployed := a.deployedBelow(i); deployed {
 		if !op.Deferred {
-			return fmt.Errorf("remove %s: %s is %s; undeploy it first, or ask for a deferred removal",
+			return i18n.Errorf("remove %s: %s is %s; undeploy it first, or ask for a deferred removal",
 				op.Path, a.nodes[d].path, a.nodes[d].state)
 		}
 		a.nodes[i].dying = true
@@ -274,7 +281,7 @@ func (m *Manager) drop(a *app, i int32) {
 // erase deletes a subtree from the model, the deepest first.
 func (m *Manager) erase(a *app, i int32) {
 	for _, d := range a.deepestFirst(a.below(i)) {
-		m.do(Changed{App: a.name, Path: a.nodes[d].path, From: a.nodes[d].state, Removed: true, Cause: "removed", ID: m.corr})
+		m.do(Changed{App: a.name, Path: a.nodes[d].path, From: a.nodes[d].state, Removed: true, Cause: "[[instance]]removed", ID: m.corr})
 		if a.nodes[d].machine {
 			delete(m.associations, place{owner{app: a.name}, a.nodes[d].path})
 		}
@@ -295,9 +302,10 @@ func (m *Manager) rename(a *app, op Rename) error {
 	machine := &a.nodes[a.hostOf(i).node]
 	switch {
 	case op.Name == "" || strings.Contains(op.Name, "/"):
-		return fmt.Errorf("rename %s: %q is no valid instance name: it must not be empty or contain a slash", op.Path, op.Name)
+		return i18n.Errorf("rename %s: %q is no valid instance name: it must not be empty or contain a slash",
+			op.Path, op.Name)
 	case taken:
-		return fmt.Errorf("rename %s: %s is there already; choose another name", op.Path, path)
+		return i18n.Errorf("rename %s: %s is there already; choose another name", op.Path, path)
 	}
 	for _, d := range a.below(i) {
 		if at := &a.nodes[a.hostOf(d).node]; at.state != lifecycle.NotDeployed {
@@ -305,7 +313,8 @@ func (m *Manager) rename(a *app, op Rename) error {
 		}
 	}
 	if machine.state != lifecycle.NotDeployed {
-		return fmt.Errorf("rename %s: its machine %s is %s; undeploy it first", op.Path, machine.path, machine.state)
+		return i18n.Errorf("rename %s: its machine %s is %s; undeploy it first",
+			op.Path, machine.path, machine.state.String())
 	}
 	decl := *n.decl
 	decl.Name = op.Name
@@ -323,13 +332,19 @@ func (m *Manager) repath(a *app, top int32, path string) {
 		n := &a.nodes[d]
 		delete(a.paths, n.path)
 		a.gens = max(a.gens, a.hosts[n.host].gen)
-		m.do(Changed{App: a.name, Path: n.path, From: n.state, Removed: true, Cause: "renamed", ID: m.corr})
+		m.do(Changed{
+			App: a.name, Path: n.path, From: n.state, Removed: true,
+			Renamed: true, Cause: "[[instance]]renamed", ID: m.corr,
+		})
 		n.path = path + n.path[len(old):]
 	}
 	a.redirect(old, path)
 	for _, d := range a.below(top) {
 		a.paths[a.nodes[d].path] = d
-		m.do(Changed{App: a.name, Path: a.nodes[d].path, Created: true, To: a.nodes[d].state, Cause: "renamed", ID: m.corr})
+		m.do(Changed{
+			App: a.name, Path: a.nodes[d].path, Created: true, To: a.nodes[d].state,
+			Renamed: true, Cause: "[[instance]]renamed", ID: m.corr,
+		})
 	}
 }
 
@@ -403,17 +418,18 @@ func (a *app) replica(i int32) *model.Instance {
 // setGraph replaces the types of a running application and sends every agent its new model (D-26).
 func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 	if g == nil {
-		return []error{fmt.Errorf("change the graph of %s: no graph was given", a.name)}
+		return []error{i18n.Errorf("change the graph of %s: no graph was given", a.name)}
 	}
 	next := &app{graph: g}
 	instances := m.Instances(a.name)
 	if errs := next.misplacedRoots(instances); errs != nil {
-		return wrap("change the graph of "+a.name, errs)
+		return wrap(i18n.Textf("change the graph of %s", a.name), errs)
 	}
 	for _, i := range a.breadth(a.roots) {
 		n := &a.nodes[i]
 		if g.IsMachine(g.Component(n.decl.Component)) != n.machine {
-			return []error{fmt.Errorf("change the graph of %s: %s cannot become a machine, or stop being one, while it exists", a.name, n.path)}
+			return []error{i18n.Errorf("change the graph of %s: %s cannot become a machine, or stop being one, "+
+				"while it exists", a.name, n.path)}
 		}
 	}
 	all := a.breadth(a.roots)
@@ -422,7 +438,7 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 	a.graph, a.parts, a.instances = g, nil, nil
 	err := a.drawPorts(all, m.settings.forbidden)
 	if markOutdated(); err != nil {
-		return []error{fmt.Errorf("change the graph of %s: %w", a.name, err)}
+		return []error{i18n.Errorf("change the graph of %s: %w", a.name, err)}
 	}
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
@@ -438,7 +454,8 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 func (m *Manager) delete(a *app) error {
 	for _, r := range a.roots {
 		if d, deployed := a.deployedBelow(r); deployed {
-			return fmt.Errorf("delete %s: %s is %s; undeploy everything first", a.name, a.nodes[d].path, a.nodes[d].state)
+			return i18n.Errorf("delete %s: %s is %s; undeploy everything first",
+				a.name, a.nodes[d].path, a.nodes[d].state.String())
 		}
 	}
 	delete(m.apps, a.name)

@@ -1,10 +1,10 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -18,15 +18,16 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	}
 	if above := a.machineAbove(i); above >= 0 {
 		if outer := &a.nodes[a.hosts[above].node]; outer.state != lifecycle.DeployedStarted {
-			return fmt.Errorf("deploy %s: the machine that it runs on, %s, is %s; deploy that first", n.path, outer.path, outer.state)
+			return i18n.Errorf("deploy %s: the machine that it runs on, %s, is %s; deploy that first",
+				n.path, outer.path, outer.state.String())
 		}
 	}
 	if m.hasStray(a.name, n.path) {
-		return fmt.Errorf("deploy %s: its previous machine still exists; try again in a moment", n.path)
+		return i18n.Errorf("deploy %s: its previous machine still exists; try again in a moment", n.path)
 	}
 	c, err := m.choose(a, i)
 	if err != nil {
-		return fmt.Errorf("deploy %s: %w", n.path, err)
+		return i18n.Errorf("deploy %s: %w", n.path, err)
 	}
 	h.choice = c
 	h.acquired, h.creating, h.ready, h.corr = true, true, false, m.corr
@@ -61,7 +62,7 @@ func (a *app) machine(k int32) Machine {
 }
 
 // moveMachine changes the state of a machine and reports it to users.
-func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause string, f *lifecycle.Failure) {
+func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause i18n.Text, f *lifecycle.Failure) {
 	n := &a.nodes[i]
 	from := n.state
 	n.state, n.since, n.failure = to, m.now, f
@@ -72,12 +73,12 @@ func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause string,
 	m.do(Changed{App: a.name, Path: n.path, From: from, To: to, Cause: cause, Failure: f, ID: m.corr})
 }
 
-func (m *Manager) failure(operation, text string) *lifecycle.Failure {
-	return &lifecycle.Failure{Time: m.now, Operation: operation, Message: text}
+func (m *Manager) failure(operation string, text i18n.Text) *lifecycle.Failure {
+	return lifecycle.Failure{Time: m.now, Operation: operation}.Because(text)
 }
 
 // finished reports how the request for a machine ended.
-func (m *Manager) finished(a *app, h int32, o message.Outcome, reason string) {
+func (m *Manager) finished(a *app, h int32, o message.Outcome, reason i18n.Text) {
 	if id := a.hosts[h].corr; id != "" {
 		m.do(Finished{ID: id, App: a.name, Path: a.nodes[a.hosts[h].node].path, Outcome: o, Reason: reason})
 		a.hosts[h].corr = ""
@@ -105,25 +106,25 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 		m.release(a, k, "its machine was never created")
 	default:
 		h.machineID, h.acquired, h.choice = "", false, nil
-		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created", m.failure("create machine", ev.Error))
+		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created", m.failure(lifecycle.CreateMachine, ev.Error))
 		m.finished(a, k, message.Failed, ev.Error)
-		m.dropWaiting(a, k, "the machine "+n.path+" could not be created: "+ev.Error)
+		m.dropWaiting(a, k, i18n.Textf("the machine %s could not be created: %s", n.path, ev.Error))
 	}
 }
 
 // StartMachine is the operation of the failure of a machine that stopped and cannot be started again.
-const StartMachine = "start machine"
+const StartMachine = lifecycle.StartMachine
 
 // EndMachine is the operation of the failure of a machine that cannot be terminated.
-const EndMachine = "terminate machine"
+const EndMachine = lifecycle.TerminateMachine
 
 // delayed reports why a machine is not ready while its target retries. The state does not change, unless it was only
 // stored as started.
-func (m *Manager) delayed(a *app, k int32, text string) {
+func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
 	if m.settings.restarts && !h.setupFailed() && (a.unheard(k) || n.state == lifecycle.Problem) {
-		m.explainSilence(a, k, engineSays+text)
+		m.explainSilence(a, k, lifecycle.Unplaced, i18n.Textf("its engine says: %s", text))
 		return
 	}
 	if a.unheard(k) {
@@ -131,9 +132,9 @@ func (m *Manager) delayed(a *app, k int32, text string) {
 		return
 	}
 	operation := map[lifecycle.State]string{
-		lifecycle.Deploying: "create machine", lifecycle.Undeploying: EndMachine, lifecycle.Problem: StartMachine,
+		lifecycle.Deploying: lifecycle.CreateMachine, lifecycle.Undeploying: EndMachine, lifecycle.Problem: StartMachine,
 	}[n.state]
-	if operation == "" || h.setupFailed() || n.failure != nil && n.failure.Message == text {
+	if operation == "" || h.setupFailed() || n.failure != nil && n.failure.Message == text.String() {
 		return
 	}
 	m.corr = h.corr
@@ -172,7 +173,8 @@ func (m *Manager) advance(a *app, k int32) {
 		if n := &a.nodes[a.hosts[inner].node]; n.state != lifecycle.Undeploying {
 			in := &a.hosts[inner]
 			in.before, in.ending, in.pace = n.state, false, h.pace
-			m.moveMachine(a, in.node, lifecycle.Undeploying, "the machine that it runs on, "+a.nodes[h.node].path+", is undeployed", nil)
+			m.moveMachine(a, in.node, lifecycle.Undeploying,
+				i18n.Textf("the machine that it runs on, %s, is undeployed", a.nodes[h.node].path), nil)
 			m.retire(a, inner)
 			m.advance(a, inner)
 		}
@@ -204,7 +206,7 @@ func (a *app) deepestMachine(k int32) int32 {
 }
 
 // terminated continues after the target terminated a machine or failed to (LC-82.7).
-func (m *Manager) terminated(a *app, k int32, text string) {
+func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 	h := &a.hosts[k]
 	if !h.ending {
 		return
@@ -225,13 +227,13 @@ func (m *Manager) terminated(a *app, k int32, text string) {
 		if outer.needsSetup { // the termination cancelled its set-up
 			outer.ready, outer.before = true, lifecycle.Problem
 		}
-		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated", m.failure("terminate machine", text))
+		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated", m.failure(lifecycle.TerminateMachine, text))
 		m.finished(a, r, message.Failed, text)
 	}
 }
 
 // release cleans up after a machine that is gone, with its agent (LC-82, steps 4 to 6).
-func (m *Manager) release(a *app, k int32, why string) {
+func (m *Manager) release(a *app, k int32, why i18n.Text) {
 	h := &a.hosts[k]
 	if h.creating {
 		m.abandon(a, k)
@@ -251,7 +253,7 @@ func (m *Manager) release(a *app, k int32, why string) {
 	m.setDrain(a, k, nil)
 	a.loseDatabases(a.nodes[h.node].path, false)
 	m.clear(a, a.scope(k), why)
-	m.dropWaiting(a, k, "the machine "+a.nodes[h.node].path+" is gone")
+	m.dropWaiting(a, k, i18n.Textf("the machine %s is gone", a.nodes[h.node].path))
 	m.finished(a, k, message.Done, "")
 	above := a.machineAbove(h.node)
 	m.executeRemovals(a, h.node)
@@ -269,7 +271,7 @@ func (h *host) markDead(epoch string) {
 }
 
 // clear sets instances to NOT_DEPLOYED, without imports.
-func (m *Manager) clear(a *app, list []int32, why string) {
+func (m *Manager) clear(a *app, list []int32, why i18n.Text) {
 	for _, i := range list {
 		n := &a.nodes[i]
 		n.imports, n.stateSeq, n.removing = nil, 0, false
@@ -338,7 +340,7 @@ func (m *Manager) withdraw(app, prefix, path string, gen int, external bool) {
 
 // dropWaiting drops the messages that waited for an agent (LC-82.6) and reports that to the clients that requested
 // them.
-func (m *Manager) dropWaiting(a *app, k int32, why string) {
+func (m *Manager) dropWaiting(a *app, k int32, why i18n.Text) {
 	m.rejectWaiting(a, k, why)
 	for _, w := range a.forgetAsked(k) {
 		m.wakeWaiter(w)
@@ -346,7 +348,7 @@ func (m *Manager) dropWaiting(a *app, k int32, why string) {
 }
 
 // rejectWaiting is dropWaiting for the messages that were not sent.
-func (m *Manager) rejectWaiting(a *app, k int32, why string) {
+func (m *Manager) rejectWaiting(a *app, k int32, why i18n.Text) {
 	h := &a.hosts[k]
 	later := h.later()
 	for _, w := range h.waiting[:len(h.waiting)-len(later)] {
@@ -430,7 +432,7 @@ func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
 		case a.nodes[i].state == lifecycle.Problem:
 			m.lose(a, a.nodes[i].host)
 		default:
-			why := fmt.Sprintf("its agent missed %d heartbeats", s.Missed)
+			why := i18n.Textf("its agent missed %d heartbeats", s.Missed)
 			if a.nodes[i].state == lifecycle.Deploying {
 				why = "its agent never sent a heartbeat: it does not run, or cannot reach the broker"
 			}
@@ -440,7 +442,7 @@ func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
 }
 
 // setProblem puts a machine in PROBLEM and asks its target once whether it runs (LC-94, LC-96, LC-105).
-func (m *Manager) setProblem(a *app, k int32, why string) {
+func (m *Manager) setProblem(a *app, k int32, why i18n.Text) {
 	h := &a.hosts[k]
 	m.corr = ""
 	m.moveMachine(a, h.node, lifecycle.Problem, why, m.failure("heartbeat", why))
@@ -467,7 +469,7 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 		m.send(a, k, &message.InstancesSend{}, "")
 	}
 	if r == IsRunning && state == lifecycle.Problem && a.nodes[h.node].unplaced() {
-		m.explainSilence(a, k, "its engine runs it again, but its agent has not answered yet")
+		m.explainSilence(a, k, "", "its engine runs it again, but its agent has not answered yet")
 	}
 	if h.looking {
 		h.looking, m.dirty = false, true
@@ -475,7 +477,7 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 }
 
 // releaseAll releases a machine and the machines inside it, the deepest first.
-func (m *Manager) releaseAll(a *app, k int32, why string) {
+func (m *Manager) releaseAll(a *app, k int32, why i18n.Text) {
 	for inner := a.deepestMachine(k); inner >= 0; inner = a.deepestMachine(k) {
 		m.release(a, inner, why)
 	}

@@ -4,12 +4,12 @@ package manager
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -387,7 +387,7 @@ func (m *Manager) operate(d Do) []error {
 		if i := m.damageOf(d.App); i >= 0 {
 			return one(m.operateDamaged(i, d.Op))
 		}
-		return []error{fmt.Errorf("%s: there is no application %q; create it first", operation.Name(d.Op), d.App)}
+		return []error{i18n.Errorf("%s: there is no application %q; create it first", operation.Name(d.Op), d.App)}
 	}
 	m.noteOperation(a, d)
 	switch op := d.Op.(type) {
@@ -420,7 +420,7 @@ func (m *Manager) operate(d Do) []error {
 	case PromoteRollout:
 		return one(m.rolling(a).Promote())
 	case StartAlone, Weigh, Watch:
-		return one(fmt.Errorf("%s: it can only be a step of a rollout", operation.Name(op)))
+		return one(i18n.Errorf("%s: it can only be a step of a rollout", operation.Name(op)))
 	}
 	return m.operateRare(a, d.Op)
 }

@@ -295,7 +295,10 @@ func (m *Manager) result(a *app, k int32, b *message.RequestResult) {
 	if i, ok := a.paths[b.Path]; ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
 		a.nodes[i].removing = false // the removal may be requested again
 	}
-	m.do(Finished{ID: m.corr, App: a.name, Path: b.Path, Outcome: b.Outcome, Reason: b.Reason, ExitCode: b.ExitCode, Took: b.Took})
+	m.do(Finished{
+		ID: m.corr, App: a.name, Path: b.Path, Outcome: b.Outcome, Reason: b.Words(),
+		ExitCode: b.ExitCode, Took: b.Took, Interrupted: b.Interrupted,
+	})
 }
 
 // removed deletes an instance after its agent removed it. An agent cannot remove its own machine; such a message is

@@ -1,8 +1,7 @@
 package manager
 
 import (
-	"fmt"
-
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -12,9 +11,10 @@ func (m *Manager) moveAgent(a *app, op MoveAgent) error {
 	k, err := a.runningAgent(op.Path)
 	switch {
 	case err != nil:
-		return fmt.Errorf("switch the broker of %s of %s: %w", op.Path, a.name, err)
+		return i18n.Errorf("switch the broker of %s of %s: %w", op.Path, a.name, err)
 	case !m.online:
-		return fmt.Errorf("switch the broker of %s of %s: the broker is not reachable; try again later", op.Path, a.name)
+		return i18n.Errorf("switch the broker of %s of %s: the broker is not reachable; try again later",
+			op.Path, a.name)
 	}
 	m.publish(a.agent(k), &message.MessagingSwitch{Kind: op.Kind, Deadline: op.Deadline}, m.corr)
 	return nil
@@ -24,7 +24,7 @@ func (m *Manager) moveAgent(a *app, op MoveAgent) error {
 func (m *Manager) loseAgent(a *app, op LoseAgent) error {
 	k, err := a.runningAgent(op.Path)
 	if err != nil {
-		return fmt.Errorf("mark the agent of %s of %s as lost: %w", op.Path, a.name, err)
+		return i18n.Errorf("mark the agent of %s of %s as lost: %w", op.Path, a.name, err)
 	}
 	m.setProblem(a, k, "messaging")
 	return nil
@@ -37,7 +37,7 @@ func (a *app) runningAgent(path string) (int32, error) {
 	case !ok || !a.nodes[i].machine:
 		return 0, noInstance(path, "there is no such machine")
 	case a.nodes[i].state != lifecycle.DeployedStarted:
-		return 0, fmt.Errorf("the machine is %s: its agent does not run", a.nodes[i].state)
+		return 0, i18n.Errorf("the machine is %s: its agent does not run", a.nodes[i].state.String())
 	}
 	return a.nodes[i].host, nil
 }

@@ -1,9 +1,9 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -13,9 +13,11 @@ func (m *Manager) request(a *app, path string, wanted lifecycle.State) error {
 	i, ok := a.paths[path]
 	switch {
 	case !wanted.Requestable():
-		return fmt.Errorf("request %s of %s: only NOT_DEPLOYED, DEPLOYED_STOPPED or DEPLOYED_STARTED can be requested", wanted, path)
+		reason := i18n.Errorf("only NOT_DEPLOYED, DEPLOYED_STOPPED or DEPLOYED_STARTED can be requested")
+		return &RequestError{Request{Path: path, State: wanted}, reason}
 	case !ok:
-		return noInstance(path, "request %s of %s: %s has no such instance", wanted, path, a.name)
+		reason := noInstance(path, "%s has no such instance", a.name)
+		return &RequestError{Request{Path: path, State: wanted}, reason}
 	case a.nodes[i].machine:
 		a.dropFromDescents(path)
 		return m.requestMachine(a, i, wanted, drained)
@@ -49,20 +51,23 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pa
 		m.retrySetup(a, n.host)
 		return nil
 	case wanted == lifecycle.DeployedStarted && (n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted):
-		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: n.path + " is " + n.state.String() + " already"})
+		reason := i18n.Textf("%s is %s already", n.path, n.state.String())
+		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: reason})
 		return nil
 	case wanted == lifecycle.NotDeployed && (n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted || n.state == lifecycle.Problem):
 		a.setGoal(i, wanted)
 		m.undeployMachine(a, i, how)
 		return nil
 	case wanted == lifecycle.NotDeployed && n.state == lifecycle.NotDeployed:
-		return fmt.Errorf("undeploy %s: it is NOT_DEPLOYED already", n.path)
+		return i18n.Errorf("undeploy %s: it is NOT_DEPLOYED already", n.path)
 	case wanted == lifecycle.DeployedStopped:
-		return fmt.Errorf("stop %s: it is a machine, which is never stopped; stop what is on it, or undeploy it", n.path)
+		return i18n.Errorf("stop %s: it is a machine, which is never stopped; stop what is on it, or undeploy it",
+			n.path)
 	case n.state == lifecycle.Problem:
-		return fmt.Errorf("start %s: the machine is in PROBLEM; wait for its agent, or undeploy it first", n.path)
+		return i18n.Errorf("start %s: the machine is in PROBLEM; wait for its agent, or undeploy it first", n.path)
 	}
-	return fmt.Errorf("request %s of %s: the machine is %s; wait until that is over", wanted, n.path, n.state)
+	reason := i18n.Errorf("the machine is %s; wait until that is over", n.state.String())
+	return &RequestError{Request{Path: n.path, State: wanted}, reason}
 }
 
 // deployAndStart deploys and starts instances, parents first (LC-65). Errors do not stop the rest.
@@ -160,7 +165,8 @@ func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 		n := &a.nodes[i]
 		switch {
 		case n.machine && n.state == lifecycle.Undeploying:
-			m.cancelNextMachine(a, n.host, "replaced by a later request for "+lifecycle.NotDeployed.String())
+			m.cancelNextMachine(a, n.host,
+				i18n.Textf("replaced by a later request for %s", lifecycle.NotDeployed.String()))
 			if op.Now && a.hostOf(i).drain != nil {
 				m.setDrain(a, n.host, nil)
 				m.advance(a, n.host)
@@ -201,14 +207,14 @@ func (m *Manager) bind(a *app, op Bind) []error {
 		other := m.apps[name]
 		switch {
 		case other == nil:
-			errs = append(errs, fmt.Errorf("bind %s of %s: there is no application %q", op.Prefix, a.name, name))
+			errs = append(errs, i18n.Errorf("bind %s of %s: there is no application %q", op.Prefix, a.name, name))
 		case other.descriptor.ExportsPrefix != op.Prefix:
-			errs = append(errs, fmt.Errorf("bind %s of %s: %s does not export that prefix, its own is %q",
+			errs = append(errs, i18n.Errorf("bind %s of %s: %s does not export that prefix, its own is %q",
 				op.Prefix, a.name, name, other.descriptor.ExportsPrefix))
 		}
 	}
 	if op.Prefix == "" {
-		errs = append(errs, fmt.Errorf("bind a prefix of %s: the prefix is empty", a.name))
+		errs = append(errs, i18n.Errorf("bind a prefix of %s: the prefix is empty", a.name))
 	}
 	if errs != nil {
 		return errs

@@ -1,10 +1,10 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 )
 
@@ -112,7 +112,8 @@ func (a *app) draw(i int32, used map[int]bool) error {
 	for _, name := range model.Unset(a.graph, n.decl) {
 		port, ok := model.FreePort(used)
 		if !ok {
-			return fmt.Errorf("draw %s of %s: no port is left from %d to %d on its machine; remove an instance there, or give it a value",
+			return i18n.Errorf("draw %s of %s: no port is left from %d to %d on its machine; "+
+				"remove an instance there, or give it a value",
 				name, n.path, model.FirstPort, model.EndPort-1)
 		}
 		used[port] = true

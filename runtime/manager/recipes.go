@@ -1,10 +1,10 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -16,9 +16,9 @@ func (a *app) setRecipes(list []Recipe) error {
 	for _, r := range list {
 		switch {
 		case a.graph.Component(r.Component) == nil:
-			return fmt.Errorf("recipe of %s: the graph has no such component", r.Component)
+			return i18n.Errorf("recipe of %s: the graph has no such component", r.Component)
 		case recipes[r.Component] != nil:
-			return fmt.Errorf("recipe of %s: it is given twice", r.Component)
+			return i18n.Errorf("recipe of %s: it is given twice", r.Component)
 		}
 		recipes[r.Component] = sortedFiles(r.Files)
 	}
@@ -70,7 +70,7 @@ func (a *app) probes(component string) []message.File {
 func (m *Manager) setRecipes(a *app, list []Recipe) error {
 	old := app{recipes: a.recipes, graph: a.graph}
 	if err := a.setRecipes(list); err != nil {
-		return fmt.Errorf("change the recipes of %s: %w", a.name, err)
+		return i18n.Errorf("change the recipes of %s: %w", a.name, err)
 	}
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})

@@ -1,6 +1,10 @@
 package manager
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
 
 // requestNextMachine records that a machine is requested again while it is being undeployed. The next machine is
 // created once this one is gone, and gets all requests from now on.
@@ -12,7 +16,7 @@ func (m *Manager) requestNextMachine(a *app, k int32) {
 }
 
 // cancelNextMachine cancels the next machine and the requests for it.
-func (m *Manager) cancelNextMachine(a *app, k int32, why string) {
+func (m *Manager) cancelNextMachine(a *app, k int32, why i18n.Text) {
 	h := &a.hosts[k]
 	if h.renewed == 0 {
 		return
@@ -29,7 +33,7 @@ func (m *Manager) createNextMachine(a *app, k int32) {
 	}
 	h.renewed = 0
 	if err := m.createMachine(a, h.node); err != nil {
-		m.dropWaiting(a, k, err.Error())
+		m.dropWaiting(a, k, i18n.FromError(err))
 	}
 }
 

@@ -2,11 +2,10 @@ package manager
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/automation"
 	"github.com/roboconf/workbench/runtime/manager/codec"
@@ -80,7 +79,7 @@ func (m *Manager) dismiss(a *app, k int32, epoch string) {
 	m.touch(a)
 }
 
-func (m *Manager) noteMachine(a *app, k int32, text string) {
+func (m *Manager) noteMachine(a *app, k int32, text i18n.Text) {
 	n := &a.nodes[a.hosts[k].node]
 	m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: text})
 }
@@ -190,7 +189,7 @@ func (m *Manager) paceReplay(a *app, k int32) {
 	}
 	if r.held {
 		const text = "it has lost its disk %d times: its instances are deployed again in %s"
-		m.noteMachine(a, k, fmt.Sprintf(text, r.count, wait.Round(time.Second)))
+		m.noteMachine(a, k, i18n.Textf(text, r.count, wait.Round(time.Second)))
 	} else {
 		m.noteMachine(a, k, "it came back with an empty disk: its instances are deployed again")
 	}
@@ -212,17 +211,16 @@ func (m *Manager) hurryReplay(a *app, k int32) {
 	}
 }
 
-// engineSays begins the failure of a silent machine that its engine does not run now.
-const engineSays = "its engine says: "
-
 // explainSilence replaces the reason why a machine is silent.
-func (m *Manager) explainSilence(a *app, k int32, text string) {
+func (m *Manager) explainSilence(a *app, k int32, kind lifecycle.FailureKind, text i18n.Text) {
+	failure := m.failure("heartbeat", text)
+	failure.Kind = kind
 	i := a.hosts[k].node
 	switch n := &a.nodes[i]; {
 	case n.state != lifecycle.Problem:
-		m.moveMachine(a, i, lifecycle.Problem, text, m.failure("heartbeat", text))
-	case n.failure == nil || n.failure.Message != text:
-		n.failure = m.failure("heartbeat", text)
+		m.moveMachine(a, i, lifecycle.Problem, text, failure)
+	case n.failure == nil || n.failure.Message != failure.Message:
+		n.failure = failure
 		m.touch(a)
 		m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: text, Failure: n.failure})
 	}
@@ -230,5 +228,5 @@ func (m *Manager) explainSilence(a *app, k int32, text string) {
 
 // unplaced reports whether the engine last said that it does not run a machine.
 func (n *node) unplaced() bool {
-	return n.state == lifecycle.Problem && n.failure != nil && strings.HasPrefix(n.failure.Message, engineSays)
+	return n.state == lifecycle.Problem && n.failure != nil && n.failure.Kind == lifecycle.Unplaced
 }

@@ -1,21 +1,20 @@
 package manager
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
 // ErrSilentAgent refuses a ResetAgent for a machine that was in PROBLEM.
-var ErrSilentAgent = errors.New("its agent does not answer")
+var ErrSilentAgent = i18n.Errorf("its agent does not answer")
 
 func (m *Manager) resetAgent(a *app, path string) error {
 	i, ok := a.paths[path]
 	if !ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.Undeploying {
-		return fmt.Errorf("reset the agent of %s: it is no machine that is being undeployed", path)
+		return i18n.Errorf("reset the agent of %s: it is no machine that is being undeployed", path)
 	}
 	k := a.nodes[i].host
 	if a.hosts[k].before == lifecycle.Problem {

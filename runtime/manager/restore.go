@@ -1,10 +1,10 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/operation"
@@ -213,7 +213,8 @@ func (m *memory) damageOf(name string) int {
 func (m *Manager) operateDamaged(i int, op Op) error {
 	d := m.damaged[i]
 	if _, ok := op.(Delete); !ok {
-		return fmt.Errorf("%s: %s is damaged (%s); its data are kept as they are; repair them, or delete it", operation.Name(op), d.app, d.reason)
+		return i18n.Errorf("%s: %s is damaged (%s); its data are kept as they are; repair them, or delete it",
+			operation.Name(op), d.app, d.reason)
 	}
 	m.damaged = slices.Delete(slices.Clone(m.damaged), i, i+1)
 	m.do(AppChanged{App: d.app, Kind: Deleted, ID: m.corr})

@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -8,14 +9,11 @@ import (
 // The set-up of a machine gives it its volumes and addresses, and runs the script of its target (LC-81.7). Its agent
 // may connect earlier. It gets no model until the set-up has succeeded, so no recipe runs.
 
-// setupOperation is the operation of the failure of a set-up.
-const setupOperation = "configure machine"
-
 // setupFailed reports whether the last set-up of the machine ended with an error.
 func (h *host) setupFailed() bool { return h.needsSetup && h.ready }
 
 // configured continues after the set-up of a machine.
-func (m *Manager) configured(a *app, k int32, text string) {
+func (m *Manager) configured(a *app, k int32, text i18n.Text) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
 	if n.state == lifecycle.NotDeployed || h.ready {
@@ -27,7 +25,7 @@ func (m *Manager) configured(a *app, k int32, text string) {
 	case n.state == lifecycle.Undeploying:
 	case text != "":
 		m.corr = h.corr
-		failure := m.failure(setupOperation, text)
+		failure := m.failure(lifecycle.ConfigureMachine, text)
 		m.moveMachine(a, h.node, lifecycle.Problem, "its machine could not be configured", failure)
 		m.finished(a, k, message.Failed, text)
 	case connected:
@@ -59,7 +57,7 @@ func (m *Manager) restoreSetup(a *app, k int32) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
 	running := n.state == lifecycle.Deploying && !h.ready
-	failed := n.state == lifecycle.Problem && n.failure != nil && n.failure.Operation == setupOperation
+	failed := n.state == lifecycle.Problem && n.failure != nil && n.failure.Operation == lifecycle.ConfigureMachine
 	if h.model == "" && (h.needsSetup || running || failed) {
 		h.needsSetup, h.epoch = m.settings.since(formatSetup), "" // its agent may have ended since
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/codec"
 	"github.com/roboconf/workbench/runtime/message"
@@ -25,7 +26,10 @@ type FoundMachine struct {
 }
 
 // TakeoverNote is an effect: a takeover did or found something that users must know.
-type TakeoverNote struct{ App, Text string }
+type TakeoverNote struct {
+	App  string
+	Text i18n.Text
+}
 
 // floor returns a number above all revisions and generations of earlier managers, because agents ignore lower ones.
 func (t Takeover) floor() int { return t.Count * 1_000_000 }
@@ -73,15 +77,15 @@ func (m *Manager) takeOver() {
 		}
 		for _, f := range t.Machines {
 			if _, known := a.paths[f.Path]; f.App == name && !known {
-				m.noteUnknown(a, "the machine "+f.Path+" ("+f.ID+")")
+				m.noteUnknown(a, i18n.Textf("the machine %s (%s)", f.Path, f.ID))
 			}
 		}
 	}
 }
 
-func (m *Manager) noteUnknown(a *app, what string) {
-	const text = " is not in the backup and stays as it is; a plan or an operation that adds it takes it over"
-	m.do(TakeoverNote{a.name, what + text})
+func (m *Manager) noteUnknown(a *app, what i18n.Text) {
+	const text = "%s is not in the backup and stays as it is; a plan or an operation that adds it takes it over"
+	m.do(TakeoverNote{a.name, i18n.Textf(text, what)})
 }
 
 // holdAutomation keeps rules and jobs from acting on a model that may be out of date.
@@ -176,7 +180,7 @@ func (m *Manager) reportedUnknown(a *app, k int32, b *message.InstanceChanged) {
 	if h := &a.hosts[k]; h.reporting && b.Why.Kind == message.WhyReport {
 		m.once(fmt.Sprint(m.asking.origin, a.name, b.Path), func() {
 			h.ahead = true
-			m.noteUnknown(a, b.Path+" ("+b.Status.Word()+")")
+			m.noteUnknown(a, i18n.Textf("%s (%s)", b.Path, b.Status.Word()))
 		})
 	}
 }

@@ -2,12 +2,11 @@ package manager
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -44,11 +43,13 @@ func validID(id string) bool {
 func checkTarget(t Target) error {
 	switch {
 	case t.ID == "":
-		return errors.New("define a target: it has no id (REC_TARGET_NO_ID)")
+		return i18n.Errorf("define a target: it has no id (REC_TARGET_NO_ID)")
 	case !validID(t.ID):
-		return fmt.Errorf("define the target %q: an id has up to 64 letters, digits, dots, dashes or underscores, and does not begin with a dot", t.ID)
+		return i18n.Errorf("define the target %q: an id has up to 64 letters, digits, dots, dashes or underscores, "+
+			"and does not begin with a dot", t.ID)
 	case strings.TrimSpace(t.Properties["handler"]) == "":
-		return fmt.Errorf("define the target %s: it has no handler (REC_TARGET_NO_HANDLER); give it a property handler, such as local or docker", t.ID)
+		return i18n.Errorf("define the target %s: it has no handler (REC_TARGET_NO_HANDLER); "+
+			"give it a property handler, such as local or docker", t.ID)
 	}
 	return nil
 }
@@ -68,9 +69,10 @@ func (m *Manager) setTarget(op SetTarget) error {
 	old := m.targets[op.ID]
 	switch {
 	case old != nil && !op.Change:
-		return fmt.Errorf("define the target %s: there is one of that id already; change it, or choose another id", op.ID)
+		return i18n.Errorf("define the target %s: there is one of that id already; change it, or choose another id",
+			op.ID)
 	case old == nil && op.Change:
-		return fmt.Errorf("change the target %s: there is no such target; define it first", op.ID)
+		return i18n.Errorf("change the target %s: there is no such target; define it first", op.ID)
 	}
 	if old != nil {
 		op.Creator = old.Creator
@@ -91,14 +93,16 @@ func (m *Manager) define(t Target) {
 // removeTarget deletes a target (MG-42, TG-117).
 func (m *Manager) removeTarget(op RemoveTarget) error {
 	if m.targets[op.ID] == nil {
-		return fmt.Errorf("remove the target %s: there is no such target", op.ID)
+		return i18n.Errorf("remove the target %s: there is no such target", op.ID)
 	}
 	if users := m.Users(op.ID); len(users) > 0 {
-		return fmt.Errorf("remove the target %s: the machine %s of %s uses it; undeploy that first", op.ID, users[0].Path, users[0].App)
+		return i18n.Errorf("remove the target %s: the machine %s of %s uses it; undeploy that first",
+			op.ID, users[0].Path, users[0].App)
 	}
 	places := m.placesOf(op.ID)
 	if len(places) > 0 && !op.Force {
-		return fmt.Errorf("remove the target %s: it is associated with %s; associate another target, or force it", op.ID, places[0])
+		return i18n.Errorf("remove the target %s: it is associated with %s; associate another target, or force it",
+			op.ID, places[0])
 	}
 	m.undefine(op.ID)
 	return nil
@@ -125,16 +129,15 @@ func (m *Manager) placesOf(id string) []place {
 	return list
 }
 
-// String returns the element for error messages.
-func (p place) String() string {
-	who := p.app
-	if who == "" {
-		who = "the template " + p.template.String()
-	}
+func (p place) String() string { return p.Words().String() }
+
+// Words returns the element for error messages.
+func (p place) Words() i18n.Text {
+	who := cmp.Or(i18n.Raw(p.app), i18n.Textf("the template %s", p.template))
 	if p.element == "" {
-		return who + " (default)"
+		return i18n.Textf("%s (default)", who)
 	}
-	return p.element + " of " + who
+	return i18n.Textf("[[element]]%s of %s", p.element, who)
 }
 
 // hint sets or removes a hint (MG-46).
@@ -142,11 +145,11 @@ func (m *Manager) hint(op Hint) error {
 	o := owner{app: op.App, template: op.Template}
 	switch {
 	case m.targets[op.Target] == nil:
-		return fmt.Errorf("hint the target %s: there is no such target", op.Target)
+		return i18n.Errorf("hint the target %s: there is no such target", op.Target)
 	case op.App != "" && op.Template != (TemplateID{}) || o == owner{}:
-		return fmt.Errorf("hint the target %s: name an application or a template", op.Target)
+		return i18n.Errorf("hint the target %s: name an application or a template", op.Target)
 	case op.App != "" && m.apps[op.App] == nil:
-		return fmt.Errorf("hint the target %s: there is no application %q", op.Target, op.App)
+		return i18n.Errorf("hint the target %s: there is no application %q", op.Target, op.App)
 	}
 	m.setHint(op.Target, o, op.Off)
 	m.do(TargetChanged{Target: op.Target, Kind: Edited, ID: m.corr})
@@ -166,13 +169,13 @@ func (m *Manager) setHint(id string, o owner, off bool) {
 
 // associate sets the target of an element of an application (TG-11, TG-12, MG-45).
 func (m *Manager) associate(a *app, op Associate) error {
-	what := fmt.Sprintf("associate %s with the target %s", place{owner{app: a.name}, op.Element}, op.Target)
+	what := i18n.Textf("associate %s with the target %s", place{owner{app: a.name}, op.Element}, op.Target)
 	switch {
 	case op.Target != "" && m.targets[op.Target] == nil:
-		return fmt.Errorf("%s: there is no such target", what)
+		return i18n.Errorf("%s: there is no such target", what)
 	case strings.HasPrefix(op.Element, "@"):
 		if c := a.graph.Component(op.Element[1:]); c == nil || !a.graph.IsMachine(c) {
-			return fmt.Errorf("%s: %s has no machine component of that name", what, a.name)
+			return i18n.Errorf("%s: %s has no machine component of that name", what, a.name)
 		}
 	case op.Element != "":
 		i, ok := a.paths[op.Element]
@@ -180,9 +183,9 @@ func (m *Manager) associate(a *app, op Associate) error {
 		case !ok:
 			return noInstance(op.Element, "%s: there is no such instance", what)
 		case !a.nodes[i].machine:
-			return fmt.Errorf("%s: it is not a machine; only machines have targets", what)
+			return i18n.Errorf("%s: it is not a machine; only machines have targets", what)
 		case a.nodes[i].state != lifecycle.NotDeployed:
-			return fmt.Errorf("%s: it is %s; undeploy it first", what, a.nodes[i].state)
+			return i18n.Errorf("%s: it is %s; undeploy it first", what, a.nodes[i].state.String())
 		}
 	}
 	m.choosePlace(place{owner{app: a.name}, op.Element}, op.Target)
@@ -195,9 +198,9 @@ func (m *Manager) associateTemplate(op Associate) error {
 	p := place{owner{template: op.Template}, op.Element}
 	switch {
 	case m.templates[op.Template] == nil:
-		return fmt.Errorf("associate %s with the target %s: there is no such template", p, op.Target)
+		return i18n.Errorf("associate %s with the target %s: there is no such template", p, op.Target)
 	case op.Target != "" && m.targets[op.Target] == nil:
-		return fmt.Errorf("associate %s with the target %s: there is no such target", p, op.Target)
+		return i18n.Errorf("associate %s with the target %s: there is no such target", p, op.Target)
 	}
 	m.choosePlace(p, op.Target)
 	m.do(TemplateChanged{Template: op.Template, Kind: Edited, ID: m.corr})
@@ -267,7 +270,8 @@ func (m *Manager) choose(a *app, i int32) (*choice, error) {
 	if m.settings.pretend {
 		return &choice{properties: a.effective(i, &Target{})}, nil
 	}
-	return nil, fmt.Errorf("no target is associated with it, with its component %s or with the application; associate one", n.decl.Component)
+	return nil, i18n.Errorf("no target is associated with it, with its component %s or with the application; "+
+		"associate one", n.decl.Component)
 }
 
 // effective returns the properties of a target for one machine (TG-20).

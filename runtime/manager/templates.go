@@ -1,9 +1,10 @@
 package manager
 
 import (
-	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // loadTemplate registers a template completely or not at all (MG-10, MG-11, TG-4). Versions of one template share
@@ -12,10 +13,11 @@ import (
 func (m *Manager) loadTemplate(op LoadTemplate) []error {
 	old := m.templates[op.ID]
 	if op.ID.Name == "" {
-		return []error{fmt.Errorf("load a template: it has no name")}
+		return []error{i18n.Errorf("load a template: it has no name")}
 	}
 	if old != nil && !op.Again {
-		return []error{fmt.Errorf("load the template %s: it is there already; give it another version, or delete it first", op.ID)}
+		return []error{i18n.Errorf("load the template %s: it is there already; give it another version, "+
+			"or delete it first", op.ID)}
 	}
 	var errs []error
 	if err := m.prefixTaken(op.ID, op.Prefix); err != nil {
@@ -28,12 +30,13 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 		}
 		known := m.targets[t.ID]
 		if known != nil && known.Creator.Name != op.ID.Name || seen[t.ID] {
-			errs = append(errs, fmt.Errorf("define the target %s: a target with that id exists already (REC_TARGET_CONFLICTING_ID); choose another id", t.ID))
+			errs = append(errs, i18n.Errorf("define the target %s: a target with that id exists already "+
+				"(REC_TARGET_CONFLICTING_ID); choose another id", t.ID))
 		}
 		seen[t.ID] = true
 	}
 	if errs != nil {
-		return wrap("load the template "+op.ID.String(), errs)
+		return wrap(i18n.Textf("load the template %s", op.ID.String()), errs)
 	}
 	m.templates[op.ID] = &template{prefix: op.Prefix}
 	for _, t := range op.Targets {
@@ -60,7 +63,8 @@ func (m *Manager) prefixTaken(id TemplateID, prefix string) error {
 	}
 	for _, other := range m.Templates() {
 		if other.Name != id.Name && m.templates[other].prefix == prefix {
-			return fmt.Errorf("the prefix %s of its external exports is used by the template %s; choose another prefix", prefix, other)
+			return i18n.Errorf("the prefix %s of its external exports is used by the template %s; "+
+				"choose another prefix", prefix, other)
 		}
 	}
 	return nil
@@ -69,10 +73,11 @@ func (m *Manager) prefixTaken(id TemplateID, prefix string) error {
 // deleteTemplate deletes a template (MG-13).
 func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 	if m.templates[op.ID] == nil {
-		return fmt.Errorf("delete the template %s: there is no such template", op.ID)
+		return i18n.Errorf("delete the template %s: there is no such template", op.ID)
 	}
 	if users := m.MadeFrom(op.ID); len(users) > 0 {
-		return fmt.Errorf("delete the template %s: the application %s is made from it; delete that first", op.ID, users[0])
+		return i18n.Errorf("delete the template %s: the application %s is made from it; delete that first",
+			op.ID, users[0])
 	}
 	m.forgetOwner(owner{template: op.ID})
 	delete(m.templates, op.ID)

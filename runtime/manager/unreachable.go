@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -66,7 +67,7 @@ func (m *Manager) lose(a *app, k int32) {
 	h.withdrawn = true
 	m.withdrawScope(a, k, h.gen, true)
 	m.touch(a)
-	cause := "unreachable for too long: its exports are withdrawn"
+	var cause i18n.Text = "unreachable for too long: its exports are withdrawn"
 	if a.keepsAllLost(k) {
 		cause = "unreachable for too long: its exports are kept"
 	}

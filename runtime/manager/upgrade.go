@@ -1,23 +1,25 @@
 package manager
 
 import (
-	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
 // upgrade assigns an application to another version of its template (MG-16).
 func (m *Manager) upgrade(a *app, id TemplateID) error {
 	next := m.templates[id]
-	what := fmt.Sprintf("move %s to the template %s", a.name, id)
+	what := i18n.Textf("move %s to the template %s", a.name, id)
 	switch {
 	case id.Name != a.template.Name:
-		return fmt.Errorf("%s: it is made from %s and can move only to other versions of that template", what, a.template)
+		return i18n.Errorf("%s: it is made from %s and can move only to other versions of that template",
+			what, a.template)
 	case next == nil:
-		return fmt.Errorf("%s: there is no template %s; load it first", what, id)
+		return i18n.Errorf("%s: there is no template %s; load it first", what, id)
 	case next.prefix != a.descriptor.ExportsPrefix:
-		return fmt.Errorf("%s: the prefix of its external exports would change, and other applications may use them; create the application again", what)
+		return i18n.Errorf("%s: the prefix of its external exports would change, "+
+			"and other applications may use them; create the application again", what)
 	case id == a.template:
 		return nil
 	}

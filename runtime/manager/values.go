@@ -1,9 +1,9 @@
 package manager
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -110,7 +110,7 @@ func (m *Manager) restart(a *app, path string) error {
 	case !ok:
 		return noInstance(path, "restart %s: there is no such instance", path)
 	case a.nodes[top].machine:
-		return fmt.Errorf("restart %s: it is a machine, which is never stopped", path)
+		return i18n.Errorf("restart %s: it is a machine, which is never stopped", path)
 	}
 	host, list := a.nodes[top].host, a.restarted(top)
 	drain, keep := path, a.keepsExports(top)
@@ -158,7 +158,7 @@ func (m *Manager) reload(a *app, path string) error {
 	case !ok:
 		return noInstance(path, "reload %s: there is no such instance", path)
 	case a.nodes[i].machine:
-		return fmt.Errorf("reload %s: it is a machine", path)
+		return i18n.Errorf("reload %s: it is a machine", path)
 	case a.meantToRun(i):
 		m.touch(a)
 		m.send(a, a.nodes[i].host, &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted}, m.corr)

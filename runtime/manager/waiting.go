@@ -1,11 +1,11 @@
 package manager
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -88,7 +88,8 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how p
 		}
 		if old, ok := w.body.(*message.InstanceRequest); ok && old.Path == r.Path {
 			m.dirty = true
-			m.tellFinished(w.corr, a, r.Path, message.Cancelled, fmt.Sprintf("replaced by a later request for %s", r.Status))
+			m.tellFinished(w.corr, a, r.Path, message.Cancelled,
+				i18n.Textf("replaced by a later request for %s", r.Status.String()))
 			w.body, w.corr, w.path = r, next.corr, next.path
 			return
 		}
@@ -108,7 +109,7 @@ func related(x, y string) bool {
 	return x != "" && strings.HasPrefix(y, x) && (len(x) == len(y) || y[len(x)] == '/')
 }
 
-func (m *Manager) tellFinished(corr string, a *app, path string, o message.Outcome, reason string) {
+func (m *Manager) tellFinished(corr string, a *app, path string, o message.Outcome, reason i18n.Text) {
 	if corr != "" {
 		m.do(Finished{ID: corr, App: a.name, Path: path, Outcome: o, Reason: reason})
 	}
@@ -175,12 +176,12 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 
 // tooNewFor returns why the agent of a machine must not get a request; "" if it may. An agent of an earlier release would
 // publish the exports of an instance with the property "for" to all importers, and take a reference for a password.
-func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) string {
+func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Text {
 	i, ok := a.paths[r.Path]
 	if !ok || a.hosts[k].protocol > 1 || r.DryRun {
 		return ""
 	}
-	starts, unknown := r.Status == lifecycle.DeployedStarted, ""
+	starts, unknown := r.Status == lifecycle.DeployedStarted, i18n.Text("")
 	deploys := r.Status == lifecycle.DeployedStopped && a.nodes[i].state == lifecycle.NotDeployed
 	switch decl := a.nodes[i].decl; {
 	case starts && model.Consumers(a.graph, decl) != nil:
@@ -190,7 +191,7 @@ func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) string 
 	default:
 		return ""
 	}
-	return fmt.Sprintf("%s %s, which the agent of %s does not know, because it is of an earlier release; "+
+	return i18n.Textf("%s %s, which the agent of %s does not know, because it is of an earlier release; "+
 		"give that machine a newer agent", r.Path, unknown, a.nodes[a.hosts[k].node].path)
 }
 
@@ -252,7 +253,7 @@ func (m *Manager) createNested(a *app, w waiting) {
 	corr := m.corr
 	m.corr = w.corr
 	if err := m.createMachine(a, i); err != nil {
-		m.do(Finished{ID: w.corr, App: a.name, Path: w.path, Outcome: message.Rejected, Reason: err.Error()})
+		m.do(Finished{ID: w.corr, App: a.name, Path: w.path, Outcome: message.Rejected, Reason: i18n.FromError(err)})
 	}
 	m.corr = corr
 }
@@ -347,7 +348,7 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 		}
 	}
 	if !found {
-		return fmt.Errorf("cancel %s: nothing of it is left to do", op.ID)
+		return i18n.Errorf("cancel %s: nothing of it is left to do", op.ID)
 	}
 	m.touch(a)
 	return nil
@@ -443,7 +444,8 @@ func pending(at string, w waiting, sent bool) Pending {
 // instead of kept.
 func (m *Manager) sendNow(a *app, path string, body message.Body) []error {
 	if !m.online {
-		return []error{fmt.Errorf("%s %s of %s: the broker is not reachable; try again later", body.Type(), path, a.name)}
+		return []error{i18n.Errorf("%s %s of %s: the broker is not reachable; try again later",
+			body.Type(), path, a.name)}
 	}
 	if i, ok := a.paths[path]; path != "" && (!ok || !a.nodes[i].machine) {
 		return []error{noInstance(path, "%s %s: %s has no such machine", body.Type(), path, a.name)}
@@ -458,7 +460,7 @@ func (m *Manager) sendNow(a *app, path string, body message.Body) []error {
 		m.publish(a.agent(int32(k)), body, m.corr)
 	}
 	if !sent && path != "" {
-		return []error{fmt.Errorf("%s %s: the machine is NOT_DEPLOYED, there is no agent", body.Type(), path)}
+		return []error{i18n.Errorf("%s %s: the machine is NOT_DEPLOYED, there is no agent", body.Type(), path)}
 	}
 	return nil
 }

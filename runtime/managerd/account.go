@@ -6,12 +6,12 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/target"
@@ -34,17 +34,18 @@ func readSeed(dir string) ([]byte, error) {
 	if err == nil {
 		seed, err := hex.DecodeString(strings.TrimSpace(string(text)))
 		if err != nil || len(seed) < 16 {
-			return nil, fmt.Errorf("read %s: it is damaged; restore it from a backup, or remove it and undeploy every machine", file)
+			return nil, i18n.Errorf("read %s: it is damaged; restore it from a backup, "+
+				"or remove it and undeploy every machine", file)
 		}
 		return seed, nil
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read %s: %w", file, err)
+		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
 	seed := make([]byte, 32)
 	_, _ = rand.Read(seed) // never fails
 	if err := atomicfile.Write(file, []byte(hex.EncodeToString(seed)+"\n"), 0o600); err != nil {
-		return nil, fmt.Errorf("keep the secret of accounts: %w", err)
+		return nil, i18n.Errorf("keep the secret of accounts: %w", err)
 	}
 	return seed, nil
 }

@@ -21,7 +21,7 @@ const (
 )
 
 // errNoReceiver means that a channel for alarms is not set up.
-var errNoReceiver = errors.New("alarms are sent nowhere: write alarm.recipients or alarm.webhook into " +
+var errNoReceiver = i18n.Errorf("alarms are sent nowhere: write alarm.recipients or alarm.webhook into " +
 	preferences.File)
 
 // notify sends alarms beside the event loop, unless an earlier process did.

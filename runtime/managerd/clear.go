@@ -3,12 +3,12 @@ package managerd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -47,13 +47,13 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handle
 		return
 	}
 	if err == nil {
-		err = errors.New("an undeploy recipe failed")
+		err = i18n.Errorf("an undeploy recipe failed")
 	}
 	paths := make([]string, len(left))
 	for k, st := range left {
 		paths[k] = st.Path
 	}
-	text := fmt.Sprintf("%s is ended although %s; its host may still have %s",
+	text := i18n.Textf("%s is ended although %s; its host may still have %s",
 		machine.Path, err, strings.Join(paths, ", "))
 	m.log.Warn(text, "app", machine.App)
 	m.feed.Publish(feed.Event{What: feed.Said, App: machine.App, Text: text})
@@ -75,7 +75,7 @@ func (m *Manager) undeploySoftware(ctx context.Context, machine manager.Machine)
 	for slices.ContainsFunc(left, toUndeploy) {
 		timeout, expired := answerTimeout, manager.ErrSilentAgent
 		if slices.ContainsFunc(left, func(st manager.Status) bool { return st.State.Transitive() }) {
-			timeout, expired = recipeTimeout, fmt.Errorf("a recipe did not end within %s", recipeTimeout)
+			timeout, expired = recipeTimeout, i18n.Errorf("a recipe did not end within %s", recipeTimeout)
 		}
 		before := left
 		within, cancel := context.WithTimeout(ctx, timeout)

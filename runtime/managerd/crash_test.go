@@ -165,3 +165,8 @@ func TestARestartChangesNothing(t *testing.T) { // MG-2, LC-111, LC-112
 		t.Errorf("%d templates", n)
 	}
 }
+
+func operationWords(op manager.Op) string {
+	text, _ := describe(op)
+	return text.String()
+}

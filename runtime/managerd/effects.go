@@ -3,9 +3,9 @@ package managerd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
@@ -140,7 +140,7 @@ func (m *Manager) send(s manager.Supply, digest string) error {
 			return nil
 		}
 		if len(piece) == 0 {
-			return fmt.Errorf("read the file %s: it ends after %d of %d bytes", digest, offset, total)
+			return i18n.Errorf("read the file %s: it ends after %d of %d bytes", digest, offset, total)
 		}
 	}
 }
@@ -172,23 +172,27 @@ func (m *Manager) notice(e fsm.Effect) {
 		m.log.Debug("instance", "app", e.App, "instance", e.Path, "from", e.From.String(), "to", e.To.String(), "cause", reason)
 	case manager.Finished:
 		m.answered(e)
-		m.feed.Publish(feed.Event{What: feed.Finished, App: e.App, Path: e.Path, Cause: string(e.Outcome), Text: e.Reason, Op: e.ID})
+		m.feed.Publish(feed.Event{
+			What: feed.Finished, App: e.App, Path: e.Path, Cause: i18n.Raw(string(e.Outcome)), Text: e.Reason, Op: e.ID,
+		})
 	case manager.RuleRan:
-		m.feed.Publish(feed.Event{What: feed.Ruled, App: e.App, Text: e.Words().String(), Op: e.ID})
+		m.feed.Publish(feed.Event{What: feed.Ruled, App: e.App, Text: e.Words(), Op: e.ID})
 	case manager.Alarm:
-		m.feed.Publish(feed.Event{What: feed.Alarm, App: e.App, Text: e.Words().String()})
+		m.feed.Publish(feed.Event{What: feed.Alarm, App: e.App, Text: e.Words()})
 		m.log.Warn("alarm", "app", e.App, "cause", e.Text)
 	case manager.CommandEnded:
 		m.feed.Publish(feed.Event{
-			What: feed.Executed, App: e.App, Cause: e.Error.String(), Text: e.Words().String(), Op: e.ID,
+			What: feed.Executed, App: e.App, Cause: e.Error, Text: e.Words(), Op: e.ID,
 			Command: e.Command, Origin: e.Origin.String(),
 		})
 	case manager.RolloutChanged:
 		if e.Rollout.State == manager.RolloutAborted { // the way back replaces this state before clients can read it
-			m.feed.Publish(feed.Event{What: feed.Aborted, App: e.App, Cause: e.Rollout.Reason, Text: e.Words().String(), Op: e.ID})
+			m.feed.Publish(feed.Event{
+				What: feed.Aborted, App: e.App, Cause: e.Rollout.ReasonText, Text: e.Rollout.Headline(), Op: e.ID,
+			})
 		}
 	case manager.AppChanged:
-		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), App: e.App, Cause: e.Reason, Op: e.ID})
+		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), App: e.App, Cause: i18n.Raw(e.Reason), Op: e.ID})
 	case manager.TemplateChanged:
 		m.feed.Publish(feed.Event{What: feed.What(e.Kind.String()), Template: e.Template.String(), Op: e.ID})
 	case manager.TargetChanged:
@@ -200,9 +204,9 @@ func (m *Manager) notice(e fsm.Effect) {
 	case manager.TakeoverNote:
 		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: e.Text})
 	case manager.Ponged:
-		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: e.Text, Op: e.Nonce})
+		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: i18n.Raw(e.Text), Op: e.Nonce})
 	case manager.Probed:
-		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: e.Event + ": " + e.Info})
+		m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Machine: e.Machine, Text: i18n.Raw(e.Event + ": " + e.Info)})
 	}
 }
 
@@ -226,7 +230,7 @@ func (l listener) Connected() {
 
 func (l listener) Lost(reason error) {
 	l.m.log.Warn("the connection to the broker was lost", "error", reason)
-	l.m.loop.Post(fsm.Lost{Reason: words(reason)})
+	l.m.loop.Post(fsm.Lost{Reason: i18n.FromError(reason).String()})
 }
 
 func (l listener) Delivered(d bus.Delivery) {
@@ -267,14 +271,15 @@ func (l listener) Blocked(reason string) {
 	l.m.feed.Publish(feed.Event{What: feed.Said, Text: blockedWords(reason)})
 }
 
-func blockedWords(reason string) string {
+func blockedWords(reason string) i18n.Text {
 	if reason == "" {
 		return "the broker accepts messages again"
 	}
-	return "the broker accepts no messages at the moment: " + reason
+	return i18n.Textf("the broker accepts no messages at the moment: %s", reason)
 }
 
 func (l listener) Failed(err error) {
 	l.m.log.Error("the broker refuses the manager", "error", err)
-	l.m.feed.Publish(feed.Event{What: feed.Said, Text: "the broker refuses the manager: " + words(err)})
+	l.m.feed.Publish(feed.Event{What: feed.Said, Text: i18n.Textf("the broker refuses the manager: %s",
+		i18n.FromError(err))})
 }

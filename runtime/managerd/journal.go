@@ -7,13 +7,16 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/store"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // journal stores the state of the state machine. Each step that saves is stored before its effects are executed.
@@ -123,65 +126,79 @@ func changeKind(e manager.Changed) string {
 	return "change"
 }
 
+// records collects those of one step.
+type records struct {
+	at   time.Time
+	list []store.Record
+}
+
+func (h *records) add(kind, app, instance, id string, text i18n.Text) *store.Record {
+	h.list = append(h.list, store.Record{At: h.at, Kind: kind, App: app, Instance: instance, Operation: id, Text: text})
+	return &h.list[len(h.list)-1]
+}
+
+func (h *records) addOperation(app, id string, op manager.Op) *store.Record {
+	r := h.add("operation", app, "", id, "")
+	r.Text, r.Action = describe(op)
+	return r
+}
+
 // history returns the records of a step that users can read later.
 func history(s eventloop.Step) []store.Record {
-	var list []store.Record
-	add := func(kind, app, instance, op, text string) *store.Record {
-		list = append(list, store.Record{At: s.At, Kind: kind, App: app, Instance: instance, Operation: op, Text: text})
-		return &list[len(list)-1]
-	}
+	h := &records{at: s.At}
+	add := h.add
 	do, _ := s.Event.(manager.Do)
 	switch e := s.Event.(type) {
 	case manager.Do:
-		add("operation", e.App, "", e.ID, operationWords(e.Op)).Failed = whollyRefused(e, s)
+		h.addOperation(e.App, e.ID, e.Op).Failed = whollyRefused(e, s)
 	case manager.MachineCreated:
 		if e.Error == "" {
-			add("created", e.App, e.Path, "", fmt.Sprintf("machine of generation %d", e.Gen))
+			add("created", e.App, e.Path, "", i18n.Textf("machine of generation %d", e.Gen))
 		}
 	case manager.MachineConfigured:
 		if e.Error == "" {
-			add("configured", e.App, e.Path, "", fmt.Sprintf("machine of generation %d", e.Gen))
+			add("configured", e.App, e.Path, "", i18n.Textf("machine of generation %d", e.Gen))
 		}
 	}
 	for _, e := range s.Effects {
 		switch e := e.(type) {
 		case manager.Changed:
 			r := add(changeKind(e), e.App, e.Path, e.ID, changeWords(e))
-			r.From, r.To, r.Failed = e.From.String(), e.To.String(), e.Failure != nil
+			r.From, r.To, r.Failed, r.Action.Verb = e.From.String(), e.To.String(), e.Failure != nil, changeVerb(e)
 		case manager.Finished:
-			add("result", e.App, e.Path, e.ID, string(e.Outcome)+": "+e.Reason)
+			add("result", e.App, e.Path, e.ID, i18n.Textf("%s: %s", string(e.Outcome), e.Reason))
 		case manager.Answer:
 			for _, err := range e.Errors {
-				add("refusal", do.App, "", e.ID, err.Error())
+				add("refusal", do.App, "", e.ID, i18n.FromError(err)).Action = refusedAction(err)
 			}
 		case manager.CreateMachine:
-			add("machine", e.App, e.Path, "", fmt.Sprintf("create, generation %d, of target %s", e.Gen, e.Target))
+			add("machine", e.App, e.Path, "", i18n.Textf("create, generation %d, of target %s", e.Gen, e.Target))
 		case manager.TerminateMachine:
-			add("machine", e.App, e.Path, "", fmt.Sprintf("end, generation %d", e.Gen))
+			add("machine", e.App, e.Path, "", i18n.Textf("end, generation %d", e.Gen))
 		case manager.Requested:
-			add("operation", e.App, "", e.ID, operationWords(e.Op))
+			h.addOperation(e.App, e.ID, e.Op)
 		case manager.RolloutChanged:
-			add("rollout", e.App, "", e.ID, e.Words().String())
+			add("rollout", e.App, "", e.ID, e.Rollout.Headline())
 		case manager.RuleRan:
-			add("rule", e.App, e.Instance, e.ID, e.Words().String())
+			add("rule", e.App, e.Instance, e.ID, e.Words())
 		case manager.TakeoverNote:
 			add(TakeoverRecord, e.App, "", "", e.Text)
 		case manager.Alarm:
-			add("rule", e.App, "", "", e.Words().String())
+			add("rule", e.App, "", "", e.Words())
 		case manager.CommandEnded:
 			for _, l := range e.Lines {
-				add("instruction", e.App, "", e.ID, l.String())
+				add("instruction", e.App, "", e.ID, l.Words())
 			}
-			add("command", e.App, "", e.ID, e.Words().String()).Run = e.Run()
+			add("command", e.App, "", e.ID, e.Words()).Run = e.Run()
 		case manager.AppChanged:
-			add("application", e.App, "", e.ID, e.Kind.String()+" "+e.Reason)
+			add("application", e.App, "", e.ID, i18n.Textf("%s %s", e.Kind.String(), e.Reason))
 		case manager.TemplateChanged:
-			add("template", "", "", e.ID, e.Kind.String()+" "+e.Template.String())
+			add("template", "", "", e.ID, i18n.Textf("%s %s", e.Kind.String(), e.Template.String()))
 		case manager.TargetChanged:
-			add("target", "", "", e.ID, e.Kind.String()+" "+e.Target)
+			add("target", "", "", e.ID, i18n.Textf("%s %s", e.Kind.String(), e.Target))
 		}
 	}
-	return list
+	return h.list
 }
 
 // whollyRefused reports whether a step executes nothing of an operation. A bulk operation goes on after an error.
@@ -198,43 +215,77 @@ func whollyRefused(do manager.Do, s eventloop.Step) bool {
 	return false
 }
 
-func changeWords(e manager.Changed) string {
-	if e.Failure == nil || e.Failure.Message == e.Reason() {
+func changeWords(e manager.Changed) i18n.Text {
+	if e.Failure == nil || e.Failure.Message == e.Reason().String() {
 		return e.Reason()
 	}
-	return e.Reason() + "; " + e.Failure.Operation + ": " + e.Failure.Message
+	return i18n.Textf("%s; %s: %s", e.Reason(), e.Failure.Operation, e.Failure.Reason())
 }
 
-// operationWords describes an operation without its content, because files, graphs and properties may contain
-// secrets.
-func operationWords(op manager.Op) string {
+func changeVerb(e manager.Changed) status.Verb {
+	switch {
+	case e.Renamed:
+	case e.Created:
+		return status.VerbAdd
+	case e.Removed:
+		return status.VerbRemove
+	}
+	return ""
+}
+
+func refusedAction(err error) status.Action {
+	refusal, is := err.(*manager.RequestError) // not a wrapped one, because the text around it would be lost
+	if !is {
+		return status.Action{Verb: status.VerbOther}
+	}
+	_, action := describe(refusal.Request)
+	action.Reason = i18n.FromError(refusal.Reason)
+	return action
+}
+
+// describe returns an operation without its content, because files, graphs and properties may contain secrets.
+func describe(op manager.Op) (i18n.Text, status.Action) {
 	switch op := op.(type) {
 	case manager.Request:
-		return "request " + op.State.String() + " of " + op.Path
+		action := status.Action{Verb: status.VerbRequest, Path: op.Path, State: op.State}
+		return i18n.Textf("request %s of %s", op.State.String(), op.Path), action
 	case manager.DeployAndStart:
-		return "deploy and start " + op.Path
+		return i18n.Textf("deploy and start %s", op.Path), status.Action{Verb: status.VerbStartAll, Path: op.Path}
 	case manager.StopAll:
-		return "stop " + op.Path
+		return i18n.Textf("stop %s", op.Path), status.Action{Verb: status.VerbStopAll, Path: op.Path}
 	case manager.UndeployAll:
-		return "undeploy " + op.Path
+		return i18n.Textf("undeploy %s", op.Path), status.Action{Verb: status.VerbUndeployAll, Path: op.Path}
 	case manager.Add:
 		if op.Instance != nil {
-			return "add " + op.Parent + "/" + op.Instance.Name
+			path := op.Parent + "/" + op.Instance.Name
+			return i18n.Textf("add %s", path), status.Action{Verb: status.VerbAdd, Path: path}
 		}
 	case manager.Remove:
-		return "remove " + op.Path
+		return i18n.Textf("remove %s", op.Path), status.Action{Verb: status.VerbRemove, Path: op.Path}
 	case manager.Rename:
-		return "rename " + op.Path + " to " + op.Name
+		action := status.Action{Verb: status.VerbRename, Path: op.Path, Name: op.Name}
+		return i18n.Textf("rename %s to %s", op.Path, op.Name), action
+	}
+	if text := otherWords(op); text != "" {
+		return text, status.Action{Verb: status.VerbOther}
+	}
+	_, name, _ := strings.Cut(fmt.Sprintf("%T", op), ".")
+	return i18n.Raw(name), status.Action{Verb: status.VerbInternal}
+}
+
+// otherWords describes the operations that have no verb of their own; "" for internal ones.
+func otherWords(op manager.Op) i18n.Text {
+	switch op := op.(type) {
 	case manager.Replicate:
-		return "replicate " + op.Path + " as " + op.Name
+		return i18n.Textf("replicate %s as %s", op.Path, op.Name)
 	case manager.Upgrade:
-		return "move to " + op.Template.String()
+		return i18n.Textf("[[template]]move to %s", op.Template)
 	case manager.Restart:
-		return "restart " + op.Path
+		return i18n.Textf("restart %s", op.Path)
 	case manager.Reload:
-		return "reload " + op.Path
+		return i18n.Textf("reload %s", op.Path)
 	case manager.Watch:
-		return "wait at a gate: " + op.Stage
+		return i18n.Textf("wait at a gate: %s", op.Stage)
 	case manager.PromoteRollout:
 		return "promote rollout"
 	case manager.PauseRollout:
@@ -244,15 +295,13 @@ func operationWords(op manager.Op) string {
 	case manager.AbortRollout:
 		return "abort rollout"
 	case manager.RunCommand:
-		return "execute " + op.Command
-	case manager.SetJob:
-		return strings.TrimSpace(op.Verb() + " jobs " + op.Name)
-	case manager.SetRule:
-		return strings.TrimSpace(op.Do.String() + " rules " + op.Name)
+		return i18n.Textf("execute %s", op.Command)
+	case manager.SetJob, manager.SetRule:
+		return operation.Text(op)
 	case manager.Associate:
-		return "associate " + op.Element + " with " + op.Target
+		return i18n.Textf("associate %s with %s", op.Element, op.Target)
 	}
-	return operation.Name(op)
+	return ""
 }
 
 // Peek returns the applications stored in a folder while no manager runs there. It changes nothing.

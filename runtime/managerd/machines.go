@@ -3,8 +3,6 @@ package managerd
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"strconv"
@@ -13,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -123,7 +122,7 @@ func (w *machineWorkers) start(ctx context.Context, m manager.Machine, ends bool
 }
 
 // errGivenUp cancels a creation. The manager gets an event because it will not request this machine again.
-var errGivenUp = errors.New("it is not wanted any more")
+var errGivenUp = i18n.Errorf("it is not wanted any more")
 
 // giveUp cancels the creation of all machines of an application. The caller must find by their label those that exist
 // already.
@@ -151,9 +150,9 @@ func (w *machineWorkers) create(life context.Context, m manager.Machine) {
 			case ctx.Err() != nil && err != nil && context.Cause(ctx) != errGivenUp: // the manager stops, or the machine is to be terminated; the next job continues
 			case !known:
 				known = err == nil
-				w.post(manager.MachineCreated{App: m.App, Path: m.Path, Gen: m.Gen, MachineID: id, Error: h.mask(reason(err))})
+				w.post(manager.MachineCreated{App: m.App, Path: m.Path, Gen: m.Gen, MachineID: id, Error: h.hide(reason(err))})
 			case err != nil:
-				w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(words(err))})
+				w.post(manager.MachineConfigured{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(i18n.FromError(err))})
 			}
 		}
 		if err == nil && w.permit != nil {
@@ -203,7 +202,7 @@ func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidd
 		advanced = advanced || p.Act == target.ActAdvance
 		w.log.Debug("machine", "app", m.App, "instance", m.Path, "act", p.Act.String(), "phase", p.Machine.Phase.String(), "why", h.mask(p.Why))
 		if p.Failed != nil && ctx.Err() == nil {
-			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(reason(p.Failed))})
+			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(reason(p.Failed))})
 		}
 	}
 	return o
@@ -222,7 +221,7 @@ func (w *machineWorkers) reportEnded(m manager.Machine, seen target.Machine, h h
 func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec target.Spec, h hidden, err error) {
 	spec = target.Spec{Key: w.key(m), Component: m.Component, ID: m.MachineID, Properties: maps.Clone(m.Properties), SurgeOf: m.SurgeOf}
 	if w.targets == nil {
-		return nil, spec, nil, errors.New("this manager has no target handlers")
+		return nil, spec, nil, i18n.Errorf("this manager has no target handlers")
 	}
 	if handler, err = w.targets.Handler(m.Handler); err != nil {
 		return nil, spec, nil, err
@@ -237,7 +236,7 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 	for key, value := range spec.Properties {
 		var found []string
 		if spec.Properties[key], found, err = secret.Resolve(value, w.secret); err != nil {
-			return nil, spec, nil, fmt.Errorf("read the property %s of the target %s: %w", key, m.Target, err)
+			return nil, spec, nil, i18n.Errorf("read the property %s of the target %s: %w", key, m.Target, err)
 		}
 		if len(found) > 0 {
 			spec.References[key] = value
@@ -259,6 +258,8 @@ func (h hidden) mask(text string) string {
 	}
 	return text
 }
+
+func (h hidden) hide(text i18n.Text) i18n.Text { return text.Mask(h.mask) }
 
 // userData returns what a new machine gets.
 func (w *machineWorkers) userData(ctx context.Context, key target.Key) (string, error) {
@@ -323,7 +324,7 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 			w.log.Info("retry to create the broker account of an agent", "app", key.App, "instance", key.Scope, "error", err)
 		case <-ctx.Done():
 			again.Stop()
-			return fmt.Errorf("create the broker account of %s: %w", key.Scope, err)
+			return i18n.Errorf("create the broker account of %s: %w", key.Scope, err)
 		}
 	}
 }
@@ -346,7 +347,7 @@ func (w *machineWorkers) terminate(ctx context.Context, m manager.TerminateMachi
 			w.seen.forget(spec.Key)
 			w.forget(ctx, spec.Key, m.Stray)
 		}
-		w.post(manager.MachineTerminated{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(words(err))})
+		w.post(manager.MachineTerminated{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(i18n.FromError(err))})
 	})
 }
 
@@ -402,7 +403,7 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 		answer := manager.CannotTell
 		switch {
 		case err != nil:
-			w.log.Warn("query a machine", "app", m.App, "instance", m.Path, "error", h.mask(words(err)))
+			w.log.Warn("query a machine", "app", m.App, "instance", m.Path, "error", h.hide(i18n.FromError(err)))
 		case seen.Phase == target.Absent:
 			answer = manager.NotRunning
 		case seen.Phase == target.Running:
@@ -413,7 +414,7 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 		}
 		w.post(manager.MachineSeen{App: m.App, Path: m.Path, Gen: m.Gen, Running: answer})
 		if err == nil && w.restarts && seen.Phase == target.Creating { // only its engine can help, which may take days
-			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.mask(engineWords(seen))})
+			w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: h.hide(engineWords(seen))})
 			return
 		}
 		if err == nil && (started || seen.Phase == target.Failing) {
@@ -425,20 +426,20 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 			o.Made, o.Limits = true, cmp.Or(o.Limits, target.DefaultLimits())
 			o.Limits.Missing = lookPause // it was just seen, and the next query waits for this one
 			if _, err := target.Converge(ctx, handler, spec, target.Up, o); err != nil && ctx.Err() == nil {
-				w.log.Warn("start a machine again", "app", m.App, "instance", m.Path, "error", h.mask(words(err)))
+				w.log.Warn("start a machine again", "app", m.App, "instance", m.Path, "error", h.hide(i18n.FromError(err)))
 			}
 		}
 	})
 }
 
 // engineWords returns why an engine does not run a machine now.
-func engineWords(m target.Machine) string {
+func engineWords(m target.Machine) i18n.Text {
 	if m.Activity == "" || strings.Contains(m.Reason, m.Activity) {
 		return cmp.Or(m.Reason, BeingStarted)
 	} else if strings.Contains(m.Activity, m.Reason) {
 		return m.Activity
 	}
-	return m.Activity + ": " + m.Reason
+	return i18n.Textf("%s: %s", m.Activity, m.Reason)
 }
 
 // lookLater queries a machine after a pause, if its agent is silent then.
@@ -451,17 +452,10 @@ func (w *machineWorkers) lookLater(life context.Context, m manager.Machine, paus
 }
 
 // words returns the text of an error; "" for nil.
-func words(err error) string {
-	if err == nil {
-		return ""
-	}
-	return err.Error()
-}
-
 // reason returns the text of an error without its context, for messages that already name the failed operation.
-func reason(err error) string {
+func reason(err error) i18n.Text {
 	if e, ok := err.(*target.Error); ok { // only if it is not wrapped, because the text around it would be lost
 		return e.Reason()
 	}
-	return words(err)
+	return i18n.FromError(err)
 }

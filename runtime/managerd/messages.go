@@ -2,11 +2,10 @@ package managerd
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model/command"
@@ -27,7 +26,7 @@ func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error
 		return err
 	}
 	m.log.Warn("send a message", "app", e.App, "error", err)
-	text := "a message was not sent, and its command goes on: " + err.Error()
+	text := i18n.Textf("a message was not sent, and its command goes on: %w", err)
 	m.feed.Publish(feed.Event{What: feed.Said, App: e.App, Text: text})
 	return nil
 }
@@ -35,7 +34,7 @@ func (m *Manager) sendMessage(ctx context.Context, e manager.Outside) (err error
 // email sends a message to its recipients and the default ones. optional means that commands go on after an error.
 func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (optional bool, err error) {
 	if m.cfg.Mail == nil {
-		return false, errors.New("this manager cannot send e-mail")
+		return false, i18n.Errorf("this manager cannot send e-mail")
 	}
 	by, err := m.cfg.Mail(app)
 	if err == nil {
@@ -48,14 +47,14 @@ func (m *Manager) email(ctx context.Context, app string, msg mail.Message) (opti
 // postWebhook is like email, for the webhook of a key of the preferences.
 func (m *Manager) postWebhook(ctx context.Context, key string, msg webhook.Message) (optional bool, err error) {
 	if m.cfg.Webhook == nil {
-		return false, errors.New("this manager has no webhooks")
+		return false, i18n.Errorf("this manager has no webhooks")
 	}
 	hook, err := m.cfg.Webhook(msg.App, key)
 	if err == nil {
 		err = hook.Send(ctx, msg)
 	}
 	if err != nil {
-		err = fmt.Errorf("post a message to %s: %w", key, err)
+		err = i18n.Errorf("post a message to %s: %w", key, err)
 	}
 	return hook.Optional, err
 }

@@ -5,13 +5,13 @@ import (
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
@@ -68,18 +68,18 @@ func epoch() string {
 func Open(ctx context.Context, c Config) (*Manager, error) {
 	c = c.filled()
 	if c.Bus == nil {
-		return nil, errors.New("open a manager: Config.Bus is missing")
+		return nil, i18n.Errorf("open a manager: Config.Bus is missing")
 	}
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("open a manager: make its folder: %w", err)
+		return nil, i18n.Errorf("open a manager: make its folder: %w", err)
 	}
 	j, restored, err := openJournal(c)
 	if err != nil {
-		return nil, fmt.Errorf("open a manager: %w", err)
+		return nil, i18n.Errorf("open a manager: %w", err)
 	}
 	m, err := start(ctx, c, j, restored)
 	if err != nil {
-		return nil, fmt.Errorf("open a manager: %w", errors.Join(err, j.Close()))
+		return nil, i18n.Errorf("open a manager: %w", errors.Join(err, j.Close()))
 	}
 	return m, nil
 }
@@ -111,7 +111,7 @@ func start(ctx context.Context, c Config, j *journal, restored fsm.Event) (*Mana
 		m.loop.Post(restored) // before any event of the bus
 	}
 	if err = m.dial(); err != nil {
-		return nil, fmt.Errorf("reach the broker: %w", err)
+		return nil, i18n.Errorf("reach the broker: %w", err)
 	}
 	m.machines = m.newMachineWorkers(seed)
 	m.exported()

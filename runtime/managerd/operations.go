@@ -3,11 +3,11 @@ package managerd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -29,7 +29,7 @@ func (m *Manager) Do(ctx context.Context, app string, op manager.Op) (id string,
 	case <-m.ended:
 		err = m.over()
 	case <-ctx.Done():
-		err = fmt.Errorf("ask the manager: %w", ctx.Err())
+		err = i18n.Errorf("ask the manager: %w", ctx.Err())
 	}
 	m.mu.Lock()
 	delete(m.answers, id)
@@ -70,7 +70,7 @@ func (m *Manager) keep(ctx context.Context, t *template.Template, apart string) 
 				err = m.putBlob(content, f.SHA256)
 			}
 			if err != nil {
-				return fmt.Errorf("keep %s of the recipe of %s: %w", f.Name, r.Component, err)
+				return i18n.Errorf("keep %s of the recipe of %s: %w", f.Name, r.Component, err)
 			}
 		}
 	}
@@ -83,7 +83,7 @@ func (m *Manager) putBlob(content io.ReadCloser, digest string) error {
 	defer content.Close()
 	got, _, err := m.store.PutBlob(content)
 	if err == nil && got != digest {
-		err = errors.New("it changed while it was read; load it again")
+		err = i18n.Errorf("it changed while it was read; load it again")
 	}
 	return err
 }
@@ -123,9 +123,10 @@ func (m *Manager) Create(ctx context.Context, app string, id template.ID, descri
 	t, ok := m.templates.Find(id)
 	switch {
 	case !model.IsAppName(app):
-		return fmt.Errorf("create %q: the name of an application begins with a letter or _, followed by letters, digits, blanks, _ - . ( )", app)
+		return i18n.Errorf("create %q: the name of an application begins with a letter or _, followed by letters, "+
+			"digits, blanks, _ - . ( )", app)
 	case !ok:
-		return fmt.Errorf("create %s: there is no template %s", app, id)
+		return i18n.Errorf("create %s: there is no template %s", app, id)
 	}
 	_, err := m.Do(ctx, app, manager.Create{Template: t.App, Description: description, Recipes: RecipesOf(t)})
 	return err

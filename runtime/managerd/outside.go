@@ -3,7 +3,6 @@ package managerd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -47,7 +46,7 @@ func (m *Manager) executeOnce(ctx context.Context, e manager.Outside) error {
 	case command.Write, command.Append:
 		err = m.writeFile(e, kind == command.Append)
 	default:
-		err = fmt.Errorf("%s: this version cannot do it", e.Kind)
+		err = i18n.Errorf("%s: this version cannot do it", e.Kind)
 	}
 	if err == nil {
 		m.noteExecuted(e.App, e.ID)
@@ -69,13 +68,13 @@ func (m *Manager) writeFile(e manager.Outside, more bool) error {
 	}
 	folder, err := open()
 	if err != nil {
-		return fmt.Errorf("write %s: %w", e.File, err)
+		return i18n.Errorf("write %s: %w", e.File, err)
 	}
 	defer folder.Close()
 	m.writing.Lock()
 	defer m.writing.Unlock()
 	if err := writeIn(folder, name, e.Text, more); err != nil {
-		return fmt.Errorf("write %s: %w", e.File, err)
+		return i18n.Errorf("write %s: %w", e.File, err)
 	}
 	return nil
 }
@@ -101,7 +100,7 @@ func (m *Manager) locate(app, file string) (open func() (*os.Root, error), name 
 	if name, below := belowFolder(os.TempDir(), path); below {
 		return func() (*os.Root, error) { return os.OpenRoot(os.TempDir()) }, name, nil
 	}
-	return nil, "", fmt.Errorf("write %s: %w", file, command.ErrForbiddenFile)
+	return nil, "", i18n.Errorf("write %s: %w", file, command.ErrForbiddenFile)
 }
 
 // belowFolder returns the name of a file relative to a folder, and whether it is in it.
@@ -121,7 +120,7 @@ func openOutput(application string) (*os.Root, error) {
 		return nil, err
 	}
 	if info, err := around.Lstat(template.Output); err != nil || !info.IsDir() {
-		return nil, errors.Join(err, fmt.Errorf("%s is not a folder", template.Output))
+		return nil, errors.Join(err, i18n.Errorf("%s is not a folder", template.Output))
 	}
 	return around.OpenRoot(template.Output)
 }
@@ -136,7 +135,7 @@ func writeIn(folder *os.Root, name, text string, more bool) error {
 	case err != nil:
 		return err
 	case !info.Mode().IsRegular(): // a pipe would block
-		return errors.New("it is not a regular file")
+		return i18n.Errorf("it is not a regular file")
 	case more:
 		flags = os.O_WRONLY | os.O_APPEND
 		if info.Size() > 0 {

@@ -2,9 +2,9 @@ package managerd
 
 import (
 	"context"
-	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -20,7 +20,7 @@ func Query[V any](ctx context.Context, m *Manager, read func(*manager.Manager) V
 	case <-m.ended:
 		return none, m.over()
 	case <-ctx.Done():
-		return none, fmt.Errorf("ask the manager: %w", ctx.Err())
+		return none, i18n.Errorf("ask the manager: %w", ctx.Err())
 	}
 }
 

@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
@@ -32,7 +32,7 @@ func (w *machineWorkers) configure(ctx context.Context, m manager.Machine, spec 
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return fmt.Errorf("look for the script of the target %s: %w", m.Target, err)
+		return i18n.Errorf("look for the script of the target %s: %w", m.Target, err)
 	}
 	for _, e := range entries {
 		if !e.Type().IsRegular() || textfile.IsStray(e.Name()) || !strings.Contains(strings.ToLower(e.Name()), scriptWord) {
@@ -47,7 +47,7 @@ func (w *machineWorkers) configure(ctx context.Context, m manager.Machine, spec 
 		})
 		w.log.Info("script of a target", "app", m.App, "instance", m.Path, "script", e.Name(), "output", out, "error", err)
 		if err != nil {
-			return fmt.Errorf("run %s of the target %s: %w%s", e.Name(), m.Target, err, lastLine(out))
+			return i18n.Errorf("run %s of the target %s: %w%s", e.Name(), m.Target, err, lastLine(out))
 		}
 		return nil
 	}
@@ -63,7 +63,7 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 	}
 	if info.Mode().Perm()&0o100 == 0 {
 		if err := os.Chmod(path, info.Mode().Perm()|0o700); err != nil {
-			return "", fmt.Errorf("make it executable: %w", err)
+			return "", i18n.Errorf("make it executable: %w", err)
 		}
 	}
 	var out tail
@@ -76,7 +76,7 @@ func runScript(ctx context.Context, path string, env []string) (string, error) {
 	switch {
 	case ctx.Err() != nil:
 		killGroup(cmd) // processes that ignored SIGTERM
-		err = fmt.Errorf("it was stopped: %w", context.Cause(ctx))
+		err = i18n.Errorf("it was stopped: %w", context.Cause(ctx))
 	case errors.Is(err, exec.ErrWaitDelay): // a child process still holds the output open
 		err = nil
 	}

@@ -2,10 +2,9 @@ package managerd
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -85,10 +84,10 @@ func (s *secretServer) valueFor(app App, machine string, id message.SecretID) (s
 	}
 	uses := s.uses(owner)[id.Ref]
 	if !slices.ContainsFunc(uses, func(u model.SecretUse) bool { return needs(app, machine, owner, u) }) {
-		return "", fmt.Errorf("no instance on %s exports or imports it", machine)
+		return "", i18n.Errorf("no instance on %s exports or imports it", machine)
 	}
 	if s.m.cfg.InstanceSecret == nil {
-		return "", errors.New("this manager has no store of secrets")
+		return "", i18n.Errorf("this manager has no store of secrets")
 	}
 	return s.m.cfg.InstanceSecret(id.App, uses)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -32,7 +33,8 @@ const BeingStarted = "being started"
 // Sighting is what this process last saw of a machine. It is not stored, because a new manager queries all machines.
 type Sighting struct {
 	ID, Address string    // see target.Machine
-	Activity    string    // what its creation waits for, for users
+	Activity    i18n.Text // what its creation waits for, for users
+	SetUp       bool      // the activity is AwaitingAgent
 	Since       time.Time // when the activity began
 	PoweredOn   time.Time // when its target last started it after a stop
 	Console     []string  // its last lines, once the machine is silent for SilentAfter
@@ -83,21 +85,21 @@ func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
 	s.locate(key, p.Machine)
 	s.change(key, func(one *Sighting) {
 		if activity := activityOf(p); activity != one.Activity {
-			one.Activity, one.Since = activity, now
+			one.Activity, one.Since, one.SetUp = activity, now, p.Act == target.ActDone
 		}
-		if p.Act == target.ActAdvance && one.Activity == BeingStarted {
+		if p.Act == target.ActAdvance && p.Machine.Phase == target.Stopped && p.Machine.Activity == "" {
 			one.PoweredOn = one.Since
 		}
 	})
 }
 
 // activityOf returns what the creation of a machine waits for.
-func activityOf(p target.Progress) string {
+func activityOf(p target.Progress) i18n.Text {
 	switch m := p.Machine; {
 	case p.Act == target.ActDone:
 		return AwaitingAgent
 	case m.Activity != "":
-		return m.Activity
+		return i18n.FromKey(m.Activity)
 	case m.Phase == target.Running:
 		return "being set up"
 	case m.Phase == target.Stopped:
@@ -139,7 +141,7 @@ func (w *machineWorkers) readConsole(ctx context.Context, m manager.Machine) []s
 		text, err = w.console(ctx, spec)
 	}
 	if err != nil {
-		w.log.Warn("read the console of a machine", "app", m.App, "instance", m.Path, "error", h.mask(words(err)))
+		w.log.Warn("read the console of a machine", "app", m.App, "instance", m.Path, "error", h.hide(i18n.FromError(err)))
 	}
 	return lastLines(h.mask(text))
 }

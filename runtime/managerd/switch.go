@@ -3,10 +3,10 @@ package managerd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -93,7 +93,7 @@ func (m *Manager) dial() (err error) {
 // it is patient.
 func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err error) {
 	if m.other == nil {
-		return nil, errors.New("switch the broker: Config.Switchable is not set")
+		return nil, i18n.Errorf("switch the broker: Config.Switchable is not set")
 	}
 	before, next := m.machines.brokerAccess(), brokerAccess{to.Broker, to.Accounts}
 	if before.settings.Equal(next.settings) {
@@ -104,10 +104,10 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 	}
 	list, err := m.runningAgents(to.Patient)
 	if err != nil {
-		return nil, fmt.Errorf("switch the broker: %w", err)
+		return nil, i18n.Errorf("switch the broker: %w", err)
 	}
 	if err := m.begin(ctx, next, list); err != nil {
-		return nil, fmt.Errorf("switch the broker: %w", err)
+		return nil, i18n.Errorf("switch the broker: %w", err)
 	}
 	defer m.done()
 	if err := m.prove(ctx, to); err != nil {
@@ -119,7 +119,8 @@ func (m *Manager) Switch(ctx context.Context, to Other) (lost []string, err erro
 	missed, told := m.switchAgents(ctx, list, to.Within)
 	if !told && !to.Patient { // return to the old broker
 		m.machines.setBrokerAccess(before)
-		return nil, errors.Join(errors.New("switch the broker: no agent could be informed; nothing has changed"), m.other.Back(), m.settle(ctx))
+		return nil, errors.Join(i18n.Errorf("switch the broker: no agent could be informed; "+
+			"nothing has changed"), m.other.Back(), m.settle(ctx))
 	}
 	if to.Patient {
 		m.gather(ctx, to, list, missed)
@@ -145,12 +146,12 @@ func (m *Manager) prove(ctx context.Context, to Other) error {
 		return nil
 	}
 	if err := to.Proved(); err != nil {
-		return errors.Join(fmt.Errorf("switch the broker: %w", err), m.other.Back(), m.settle(ctx))
+		return errors.Join(i18n.Errorf("switch the broker: %w", err), m.other.Back(), m.settle(ctx))
 	}
 	return nil
 }
 
-func (m *Manager) say(text string) {
+func (m *Manager) say(text i18n.Text) {
 	m.log.Info(text)
 	m.feed.Publish(feed.Event{What: feed.Said, Text: text})
 }
@@ -164,7 +165,7 @@ func (m *Manager) runningAgents(patient bool) (list []machine, err error) {
 			case s.State == lifecycle.DeployedStarted:
 				list = append(list, m.machine(a, s))
 			case !patient && (s.State == lifecycle.Deploying || s.State == lifecycle.Undeploying):
-				return nil, fmt.Errorf("%s of %s is %s; wait until that is over", s.Path, a.Name, s.State)
+				return nil, i18n.Errorf("%s of %s is %s; wait until that is over", s.Path, a.Name, s.State.String())
 			}
 		}
 	}
@@ -284,7 +285,7 @@ func (m *Manager) await(ctx context.Context, waits map[string]machine, deadline 
 		}
 	}
 	if all > 0 {
-		m.say(fmt.Sprintf("%d of %d agents are connected to the new broker", all-len(lost), all))
+		m.say(i18n.Textf("%d of %d agents are connected to the new broker", all-len(lost), all))
 	}
 	return lost
 }

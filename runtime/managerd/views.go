@@ -3,7 +3,6 @@ package managerd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/eventloop"
@@ -149,7 +149,7 @@ func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) e
 		case <-m.ended:
 			return m.over()
 		case <-ctx.Done():
-			return fmt.Errorf("wait for %s: %w", name, ctx.Err())
+			return i18n.Errorf("wait for %s: %w", name, ctx.Err())
 		}
 	}
 }
@@ -157,9 +157,9 @@ func (m *Manager) Wait(ctx context.Context, name string, holds func(App) bool) e
 // over returns the error for calls after the manager stopped.
 func (m *Manager) over() error {
 	if m.why != nil {
-		return fmt.Errorf("the manager stopped: %w", m.why)
+		return i18n.Errorf("the manager stopped: %w", m.why)
 	}
-	return errors.New("the manager stopped")
+	return i18n.Errorf("the manager stopped")
 }
 
 // exportEvery is the minimum interval between writes of readable copies (MG-50).

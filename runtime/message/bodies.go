@@ -3,6 +3,7 @@ package message
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -172,12 +173,14 @@ type (
 	InstanceRemoved struct{ Path string }
 	// RequestResult reports the result of a request (LC-13).
 	RequestResult struct {
-		Request  string // ID of the message
-		Path     string
-		Outcome  Outcome
-		Reason   string
-		ExitCode int
-		Took     time.Duration
+		Request     string // ID of the message
+		Path        string
+		Outcome     Outcome
+		Reason      string
+		ExitCode    int
+		Took        time.Duration
+		Text        i18n.Text // see SetReason
+		Interrupted bool      // it failed because the agent ended meanwhile
 	}
 	// RecipeOutput contains output of a recipe.
 	RecipeOutput struct {
@@ -197,6 +200,12 @@ type (
 		Busy        *Busy
 	}
 )
+
+// SetReason sets the reason, in English and as a value.
+func (r *RequestResult) SetReason(reason i18n.Text) { r.Reason, r.Text = i18n.Split(reason) }
+
+// Words returns the reason.
+func (r RequestResult) Words() i18n.Text { return i18n.Merge(r.Reason, r.Text) }
 
 // Messages between agents.
 type (

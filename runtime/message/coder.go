@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/roboconf/workbench/internal/codec/jsoncodec"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -88,5 +90,22 @@ func (c *coder) version(name string, v *InstanceVersion) {
 	var err error
 	if *v, err = ParseInstanceVersion(text); err != nil {
 		c.Fail(name, "%q is not a version", text)
+	}
+}
+
+// maxSentence limits the bytes of the value of a text, and so the work of its receiver.
+const maxSentence = 2 << 10
+
+// sentence codes a text in English, and its value under the same name with "Text". A value that is too long or says
+// something else is left out, because the English is enough.
+func (c *coder) sentence(name string, english *string, value *i18n.Text) {
+	c.Opt(name, english)
+	packed := value.Pack()
+	if *english == "" || len(packed) > maxSentence || !utf8.ValidString(packed) {
+		return
+	}
+	c.Opt(name+"Text", &packed)
+	if read := i18n.Unpack(packed); c.Reading && len(packed) <= maxSentence && read.String() == *english {
+		*value = read
 	}
 }

@@ -1,6 +1,9 @@
 package message
 
-import "github.com/roboconf/workbench/internal/i18n"
+import (
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
 
 // Why is the reason for a change of an instance, as data. Users see it on a timeline.
 type Why struct {
@@ -9,6 +12,8 @@ type Why struct {
 	Path   string // of the other instance
 	Detail string // the operation, or the message of a failure
 	Then   string // what follows a failure: when the start is tried again
+
+	DetailText, ThenText i18n.Text `json:",omitempty"` // see i18n.Split
 }
 
 // WhyKind is a kind of reason. "" means that no reason was given.
@@ -43,57 +48,64 @@ const (
 	WhyDoneBefore    WhyKind = "done"           // the job is not run, because it has succeeded before
 )
 
-// String returns the reason as text; "" when there is none.
-func (w Why) String() string {
+// String returns Words in English.
+func (w Why) String() string { return w.Words().String() }
+
+func (w Why) detail() i18n.Text { return i18n.Merge(w.Detail, w.DetailText) }
+func (w Why) then() i18n.Text   { return i18n.Merge(w.Then, w.ThenText) }
+
+// Words returns the reason as text; "" when there is none.
+func (w Why) Words() i18n.Text {
 	switch w.Kind {
 	case WhyRequest:
 		return "on request"
 	case WhyModel:
 		return "received its model"
 	case WhyImportAdded:
-		return w.Prefix + " appeared, from " + w.Path
+		return i18n.Textf("%s appeared, from %s", w.Prefix, w.Path)
 	case WhyImportChanged:
-		return w.Prefix + " changed, from " + w.Path
+		return i18n.Textf("%s changed, from %s", w.Prefix, w.Path)
 	case WhyImportLost:
-		return w.Prefix + " disappeared, from " + w.Path
+		return i18n.Textf("%s disappeared, from %s", w.Prefix, w.Path)
 	case WhyMissing:
-		return "waits for " + w.Prefix
+		return i18n.Textf("waits for %s", w.Prefix)
 	case WhyParentWaits:
-		return "waits for its parent " + w.Path
+		return i18n.Textf("waits for its parent %s", w.Path)
 	case WhyParentStarted:
-		return "its parent " + w.Path + " started"
+		return i18n.Textf("its parent %s started", w.Path)
 	case WhyAncestor:
-		return "follows " + w.Path
+		return i18n.Textf("follows %s", w.Path)
 	case WhyRecipe:
 		return succeeded(w.Detail)
 	case WhyFailed:
 		if w.Then != "" {
-			return w.Detail + " failed, " + w.Then
+			return i18n.Textf("%s failed, %s", w.Detail, w.then())
 		}
-		return w.Detail + " failed"
+		return FailedWords(w.Detail)
 	}
 	return w.rare()
 }
 
-func (w Why) rare() string {
+func (w Why) rare() i18n.Text {
 	switch w.Kind {
 	case WhyInterrupted:
-		return w.Detail + " was interrupted"
+		return i18n.Textf("%s was interrupted", w.Detail)
 	case WhyCrashed:
 		if w.Then != "" {
-			return "crashed: " + w.Detail + ", " + w.Then
+			return i18n.Textf("crashed: %s, %s", w.detail(), w.then())
 		}
-		return "crashed: " + w.Detail
+		return i18n.Textf("crashed: %s", w.detail())
 	case WhyUnready:
-		return "not ready: " + w.Detail
+		return i18n.Textf("not ready: %s", w.detail())
 	case WhyReady:
 		if w.Detail != "" {
-			return "ready: " + w.Detail
+			return i18n.Textf("ready: %s", w.Detail)
 		}
+		return "[[state]]ready"
 	case WhyFinished:
 		return "its program has ended with exit code 0"
 	case WhyUpgrade:
-		return "upgraded: " + w.Detail
+		return i18n.Textf("upgraded: %s", w.Detail)
 	case WhyReboot:
 		return "the machine was restarted"
 	case WhyReset:
@@ -111,19 +123,33 @@ func (w Why) rare() string {
 	case WhyReport:
 		return "as asked by the manager"
 	}
-	return string(w.Kind)
+	return i18n.Raw(string(w.Kind))
 }
 
 // succeeded returns constants for the usual recipes, because a large trace keeps millions of these texts.
-func succeeded(recipe string) string {
+func succeeded(recipe string) i18n.Text {
 	switch recipe {
 	case "deploy":
 		return "deploy succeeded"
 	case "start":
 		return "start succeeded"
 	}
-	return recipe + " succeeded"
+	return i18n.Textf("%s succeeded", recipe)
 }
 
-// Words returns the reason as text; "" when there is none.
-func (w Why) Words() i18n.Text { return i18n.Raw(w.String()) }
+// FailedWords says that an operation has failed.
+func FailedWords(operation string) i18n.Text {
+	switch operation {
+	case lifecycle.Deploy.String():
+		return "deploy failed"
+	case lifecycle.Start.String():
+		return "start failed"
+	case lifecycle.Update.String():
+		return "update failed"
+	case lifecycle.Stop.String():
+		return "stop failed"
+	case lifecycle.Undeploy.String():
+		return "undeploy failed"
+	}
+	return i18n.Textf("%s failed", operation)
+}

@@ -115,8 +115,8 @@ func (b *InstanceChanged) walk(c *coder) {
 			c.Text("kind", (*string)(&b.Why.Kind))
 			c.Opt("prefix", &b.Why.Prefix)
 			c.Opt("path", &b.Why.Path)
-			c.Opt("detail", &b.Why.Detail)
-			c.Opt("then", &b.Why.Then)
+			c.sentence("detail", &b.Why.Detail, &b.Why.DetailText)
+			c.sentence("then", &b.Why.Then, &b.Why.ThenText)
 		})
 	}
 	c.Opt("outdated", &b.Outdated)
@@ -131,7 +131,11 @@ func (c *coder) problem(f **lifecycle.Failure) {
 	c.Opt("operation", &p.Operation)
 	c.Opt("request", &p.Request)
 	c.signed("exitCode", &p.ExitCode)
-	c.Opt("message", &p.Message)
+	c.sentence("message", &p.Message, &p.Text)
+	c.Opt("kind", (*string)(&p.Kind))
+	if c.Reading {
+		p.InferKind()
+	}
 	if c.Reading || p.Tries > 0 {
 		number(c, "tries", &p.Tries, optional)
 		number(c, "most", &p.Most, optional)
@@ -149,7 +153,11 @@ func (b *RequestResult) walk(c *coder) {
 	c.id("request", &b.Request)
 	c.Opt("path", &b.Path)
 	c.oneOf("outcome", (*string)(&b.Outcome), string(Done), string(Noop), string(Rejected), string(Failed), string(Cancelled))
-	c.Opt("reason", &b.Reason)
+	c.sentence("reason", &b.Reason, &b.Text)
+	c.Flag("interrupted", &b.Interrupted, omitempty)
+	if c.Reading {
+		b.InferInterrupted()
+	}
 	c.signed("exitCode", &b.ExitCode)
 	c.millis("durationMs", &b.Took)
 }

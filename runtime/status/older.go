@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
 // rolloutJSON is RolloutStatus without its methods.
@@ -57,4 +58,50 @@ func olderCause(reason, stage string) RolloutCause {
 		return RolloutCause{Kind: CauseFailure, Path: path, Operation: "stop"}
 	}
 	return RolloutCause{Kind: CauseUnknown}
+}
+
+// OlderAction returns the action of a record that an earlier version wrote, from its kind and its text.
+func OlderAction(kind, text string) Action {
+	switch {
+	case kind == "operation":
+		return olderOperation(text)
+	case kind == "refusal":
+		request, reason, found := strings.Cut(text, ": ")
+		if a := olderOperation(request); found && a.Verb == VerbRequest {
+			a.Reason = i18n.Raw(reason)
+			return a
+		}
+	case kind == "change" && text == "added":
+		return Action{Verb: VerbAdd}
+	case kind == "change" && text == "removed":
+		return Action{Verb: VerbRemove}
+	}
+	return Action{}
+}
+
+var olderVerbs = map[string]Verb{
+	"deploy and start ": VerbStartAll, "stop ": VerbStopAll, "undeploy ": VerbUndeployAll,
+	"add ": VerbAdd, "remove ": VerbRemove,
+}
+
+func olderOperation(text string) Action {
+	for prefix, verb := range olderVerbs {
+		if path, found := strings.CutPrefix(text, prefix); found {
+			return Action{Verb: verb, Path: path}
+		}
+	}
+	switch verb, rest, several := strings.Cut(text, " "); {
+	case verb == "request":
+		name, path, _ := strings.Cut(rest, " of ")
+		if state, err := lifecycle.ParseState(name); err == nil {
+			return Action{Verb: VerbRequest, Path: path, State: state}
+		}
+	case verb == "rename":
+		if path, name, found := strings.Cut(rest, " to "); found {
+			return Action{Verb: VerbRename, Path: path, Name: name}
+		}
+	case !several && text != strings.ToLower(text):
+		return Action{Verb: VerbInternal}
+	}
+	return Action{Verb: VerbOther}
 }

@@ -112,10 +112,11 @@ func (n notifier) translate(e feed.Event) (notification, bool) {
 	next := notification{Event: e.What}
 	switch {
 	case e.What == feed.Said && e.Op == echoOperation:
+		text := e.Text.String()
 		if e.Machine != "" { // RA-65
-			e.Text = "PONG:" + e.Text
+			text = "PONG:" + text
 		}
-		return notification{Message: &e.Text}, true
+		return notification{Message: &text}, true
 	case e.What != feed.Created && e.What != feed.Changed && e.What != feed.Deleted, e.Target != "":
 		return next, false
 	case e.Template != "":

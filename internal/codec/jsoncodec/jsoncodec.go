@@ -10,7 +10,6 @@ package jsoncodec
 
 import (
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -20,6 +19,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Rules are the limits of a JSON text.
@@ -436,18 +437,18 @@ func (c *Coder) Raw(name string, text *[]byte) {
 	}
 }
 
-// Any codes an object or an array as encoding/json does. v is a pointer to it. An empty one is omitted.
+// Any codes an object or an array as i18n.Marshal does. v is a pointer to it. An empty one is omitted.
 func (c *Coder) Any(name string, v any) {
 	var text []byte
 	var err error
 	e := reflect.ValueOf(v).Elem()
 	if empty := e.IsZero() || (e.Kind() == reflect.Slice || e.Kind() == reflect.Map) && e.Len() == 0; !c.Reading && !empty {
-		if text, err = json.Marshal(v); err != nil {
+		if text, err = i18n.Marshal(v); err != nil {
 			c.Refuse(err)
 		}
 	}
 	if c.Raw(name, &text); c.Reading && text != nil {
-		if err = json.Unmarshal(text, v); err != nil {
+		if err = i18n.Unmarshal(text, v); err != nil {
 			c.Fail(name, "%w", err)
 		}
 	}

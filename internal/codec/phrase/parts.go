@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 )
 
@@ -232,29 +233,42 @@ func (a part) of(value reflect.Value) reflect.Value {
 	return value.Field(a.field)
 }
 
-// write returns the text of a value if the phrase describes all of it.
-func (p *phrase) write(v reflect.Value) (string, bool) {
+// format returns the phrase with %s for each argument.
+func (p *phrase) format() string {
+	words := make([]string, len(p.parts))
+	for i, a := range p.parts {
+		words[i] = "%s"
+		if a.field == fixed {
+			words[i] = a.word
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// key returns the format as the catalogue of translations has it.
+func (p *phrase) key() i18n.Text { return i18n.FromKey("[[phrase]]" + p.format()) }
+
+// write returns the arguments of a value if the phrase describes all of it.
+func (p *phrase) write(v reflect.Value) (args []any, ok bool) {
 	if v.Type() != reflect.TypeOf(p.form.Value) {
-		return "", false
+		return nil, false
 	}
 	rest := reflect.New(v.Type()).Elem()
 	rest.Set(v)
-	var words []string
 	for _, a := range p.parts {
 		if a.field == fixed {
-			words = append(words, a.word)
 			continue
 		}
 		text := a.kind.Write(a.of(v))
 		if text == "" {
-			return "", false
+			return nil, false
 		}
-		words = append(words, text)
+		args = append(args, text)
 		if a.field == whole {
 			rest.SetZero()
 		} else {
 			rest.Field(a.field).SetZero()
 		}
 	}
-	return strings.Join(words, " "), p.form.WriteOnly || reflect.DeepEqual(rest.Interface(), p.form.Value)
+	return args, p.form.WriteOnly || reflect.DeepEqual(rest.Interface(), p.form.Value)
 }

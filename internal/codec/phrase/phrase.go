@@ -10,6 +10,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Form is one way to write a value.
@@ -162,10 +164,33 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 
 // Write returns the text of a value, and whether a form describes it.
 func (t *Table) Write(v any) (string, bool) {
-	for i := range t.phrases {
-		if text, ok := t.phrases[i].write(reflect.ValueOf(v)); ok {
-			return text, true
-		}
+	if p, args := t.find(v); p != nil {
+		return fmt.Sprintf(p.format(), args...), true
 	}
 	return "", false
+}
+
+// Text is Write for users: the result can be translated, and is not meant for Read. It is "" if no form fits.
+func (t *Table) Text(v any) i18n.Text {
+	if p, args := t.find(v); p != nil {
+		return i18n.Textf(p.key(), args...)
+	}
+	return ""
+}
+
+// Formats returns all formats that Text uses.
+func (t *Table) Formats() (formats []i18n.Text) {
+	for i := range t.phrases {
+		formats = append(formats, t.phrases[i].key())
+	}
+	return formats
+}
+
+func (t *Table) find(v any) (*phrase, []any) {
+	for i := range t.phrases {
+		if args, ok := t.phrases[i].write(reflect.ValueOf(v)); ok {
+			return &t.phrases[i], args
+		}
+	}
+	return nil, nil
 }

@@ -8,6 +8,7 @@ package feed
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -48,18 +49,38 @@ type Event struct {
 	// first and after the last.
 	From  lifecycle.State `json:"from"`
 	To    lifecycle.State `json:"to"`
-	Cause string          `json:"cause,omitempty"`
+	Cause i18n.Text       `json:"cause,omitempty"`
 	Why   message.WhyKind `json:"why,omitempty"` // the kind of Cause, when an agent reported the change
 	// Reported is when the agent reported the change, by the clock of its machine.
 	Reported time.Time          `json:"reported,omitzero"`
 	Failure  *lifecycle.Failure `json:"failure,omitempty"`
 	Op       string             `json:"op,omitempty"` // the operation that caused it
-	Text     string             `json:"msg,omitempty"`
+	Text     i18n.Text          `json:"msg,omitempty"`
+	Fault    i18n.Text          `json:"fault,omitempty"` // the fault that was injected, if the text is about one
 	// Command is the command that has ended, and Origin says who ran it: user, rule, schedule or command.
 	Command string `json:"command,omitempty"`
 	Origin  string `json:"origin,omitempty"`
 	// Unclean is for the Progress of a removal, see api.Report. It does not leave the process.
 	Unclean i18n.Text `json:"-"`
+}
+
+// OfFault returns the event for a fault that was injected.
+func OfFault(fault i18n.Text) Event {
+	return Event{What: Said, Text: i18n.Textf("fault: %s", fault), Fault: fault}
+}
+
+// Outcome returns how an operation ended; "" if the event is not Finished.
+func (e Event) Outcome() message.Outcome {
+	if e.What != Finished {
+		return ""
+	}
+	return message.Outcome(e.Cause.String())
+}
+
+// Probe returns the name of the event that a probe raised. Its text is "NAME: OUTPUT" in all languages.
+func (e Event) Probe() string {
+	name, _, _ := strings.Cut(e.Text.String(), ": ")
+	return name
 }
 
 func (e *Event) instance() bool { return e.Path != "" }
@@ -127,9 +148,9 @@ func (f *Feed) Revision() uint64 {
 
 // Why a subscription ended.
 var (
-	ErrSlow   = errors.New("the subscriber reads too slowly; subscribe again with the last revision that it received")
-	ErrClosed = errors.New("the manager stops")
-	ErrMissed = errors.New("the events after this revision are not kept any more; read the whole state again")
+	ErrSlow   = i18n.Errorf("the subscriber reads too slowly; subscribe again with the last revision that it received")
+	ErrClosed = i18n.Errorf("the manager stops")
+	ErrMissed = i18n.Errorf("the events after this revision are not kept any more; read the whole state again")
 )
 
 // Subscription receives events. Events is closed when it ends; Err says why.

@@ -1,13 +1,28 @@
 package feed
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// Injected returns the fault that the event reports; "" for none. Earlier managers have it only in the text.
+func (e Event) Injected() i18n.Text {
+	if e.Fault != "" {
+		return e.Fault
+	}
+	if fault, found := strings.CutPrefix(e.Text.String(), "fault: "); found {
+		return i18n.Raw(fault)
+	}
+	return ""
+}
 
 // Run returns Command and Origin, which an older manager has only in Text.
 func (e *Event) Run() (command, origin string) {
 	if e.What != Executed || e.Command != "" {
 		return e.Command, e.Origin
 	}
-	command, origin, _ = strings.Cut(strings.TrimPrefix(e.Text, "command "), ", run by ")
+	command, origin, _ = strings.Cut(strings.TrimPrefix(e.Text.String(), "command "), ", run by ")
 	if end := strings.IndexAny(origin, " ,"); end >= 0 {
 		origin = origin[:end]
 	}

@@ -3,7 +3,6 @@ package preferences
 
 import (
 	"cmp"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/notify/mail"
 	"github.com/roboconf/workbench/internal/notify/webhook"
 	"github.com/roboconf/workbench/model/properties"
@@ -37,7 +37,7 @@ func Read(dir string) (Preferences, error) {
 	v, err := config.Preferences(os.DirFS(cmp.Or(dir, ".")))
 	if err != nil {
 		empty := properties.Schema{}.Read(File, properties.Parse(""))
-		return Preferences{empty}, fmt.Errorf("read the preferences: %w", err)
+		return Preferences{empty}, i18n.Errorf("read the preferences: %w", err)
 	}
 	return Preferences{v}, nil
 }
@@ -78,7 +78,7 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 		by.Transport = files
 		return by, nil
 	case p.value("mail.smtp.host") == "":
-		return by, fmt.Errorf("no server for e-mail is known: write mail.smtp.host into %s", File)
+		return by, i18n.Errorf("no server for e-mail is known: write mail.smtp.host into %s", File)
 	}
 	server := mail.SMTP{
 		Host: p.value("mail.smtp.host"), Port: p.value("mail.smtp.port"), LocalName: p.value("mail.smtp.localhost"),
@@ -95,7 +95,7 @@ func (p Preferences) Mail(files mail.Folder, resolve func(string) (string, error
 		var err error
 		server.User = p.value("mail.user")
 		if server.Password, err = resolve(p.value("mail.password")); err != nil {
-			return by, fmt.Errorf("%s: mail.password: %w", File, err)
+			return by, i18n.Errorf("%s: mail.password: %w", File, err)
 		}
 	}
 	by.Transport = server
@@ -109,7 +109,7 @@ func (p Preferences) Webhook(key string, resolve func(string) (string, error)) (
 		return h, err
 	}
 	if p.values.Valid(key) == "" { // the finding about an invalid value could show it
-		return h, fmt.Errorf("%s has no valid URL for this key", File)
+		return h, i18n.Errorf("%s has no valid URL for this key", File)
 	}
 	h.URL, err = resolve(p.value(key))
 	return h, err

@@ -3,7 +3,6 @@ package report
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -111,7 +111,7 @@ func (f *Folder) one(errs []error, app App, t template) []error {
 		err = errors.Join(err, errors.New(w))
 	}
 	if err != nil {
-		err = fmt.Errorf("report %s for %s: %w", t.name, app.Name, err)
+		err = i18n.Errorf("report %s for %s: %w", t.name, app.Name, err)
 	}
 	return f.addError(errs, d, now, err)
 }
@@ -159,7 +159,7 @@ func (f *Folder) place(name string) (string, error) {
 		}
 	}
 	if name = filepath.Clean(name); !filepath.IsLocal(name) || name == "." {
-		return "", fmt.Errorf("its output %s is not below %s", name, f.Output)
+		return "", i18n.Errorf("its output %s is not below %s", name, f.Output)
 	}
 	return name, nil
 }

@@ -4,11 +4,11 @@
 package report
 
 import (
-	"errors"
 	"html"
 	"regexp"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 )
 
@@ -36,7 +36,7 @@ func Fill(template string, app App) (text string, warnings []string, err error) 
 		l.Escape = html.EscapeString
 	case "", "none":
 	default:
-		return "", nil, errors.New("roboconf-escape must be html or none, not " + escape)
+		return "", nil, i18n.Errorf(i18n.Textf("roboconf-escape must be html or none, not %s", escape))
 	}
 	text, err = l.Render(template, f.root, nil)
 	return text, f.warnings, err

@@ -4,25 +4,25 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
 // ErrNoBlob means that the store has no file with the given digest.
-var ErrNoBlob = errors.New("there is no such file")
+var ErrNoBlob = i18n.Errorf("there is no such file")
 
 const blobFolder = "blobs"
 
 // blobPath returns the path of a file in the store, or an error if the digest is invalid.
 func (s *Store) blobPath(digest string) (string, error) {
 	if len(digest) != sha256.Size*2 || strings.Trim(digest, "0123456789abcdef") != "" {
-		return "", fmt.Errorf("find the file %q: not a SHA-256 digest", digest)
+		return "", i18n.Errorf("find the file %q: not a SHA-256 digest", digest)
 	}
 	return filepath.Join(s.dir, blobFolder, digest[:2], digest), nil
 }
@@ -40,16 +40,16 @@ func (s *Store) HasBlob(digest string) bool {
 func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error) {
 	dir := filepath.Join(s.dir, blobFolder)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", 0, fmt.Errorf("store a file: %w", err)
+		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
 	temp, err := atomicfile.Create(dir, 0o600)
 	if err != nil {
-		return "", 0, fmt.Errorf("store a file: %w", err)
+		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
 	defer temp.Discard()
 	h := sha256.New()
 	if size, err = io.Copy(io.MultiWriter(temp, h), content); err != nil {
-		return "", 0, fmt.Errorf("store a file: %w", err)
+		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
 	digest = hex.EncodeToString(h.Sum(nil))
 	path, err := s.blobPath(digest)
@@ -60,10 +60,10 @@ func (s *Store) PutBlob(content io.Reader) (digest string, size int64, err error
 		return digest, size, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return "", 0, fmt.Errorf("store a file: %w", err)
+		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
 	if err := temp.Commit(path); err != nil {
-		return "", 0, fmt.Errorf("store a file: %w", err)
+		return "", 0, i18n.Errorf("store a file: %w", err)
 	}
 	return digest, size, nil
 }
@@ -77,19 +77,19 @@ func (s *Store) Blob(digest string, offset int64, n int) (piece []byte, total in
 	}
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, 0, fmt.Errorf("read the file %s: %w", digest, ErrNoBlob)
+		return nil, 0, i18n.Errorf("read the file %s: %w", digest, ErrNoBlob)
 	}
 	if err != nil {
-		return nil, 0, fmt.Errorf("read the file %s: %w", digest, err)
+		return nil, 0, i18n.Errorf("read the file %s: %w", digest, err)
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return nil, 0, fmt.Errorf("read the file %s: %w", digest, err)
+		return nil, 0, i18n.Errorf("read the file %s: %w", digest, err)
 	}
 	piece = make([]byte, max(0, min(int64(n), info.Size()-offset)))
 	if _, err := f.ReadAt(piece, offset); err != nil && !errors.Is(err, io.EOF) {
-		return nil, 0, fmt.Errorf("read the file %s: %w", digest, err)
+		return nil, 0, i18n.Errorf("read the file %s: %w", digest, err)
 	}
 	return piece, info.Size(), nil
 }
@@ -112,7 +112,7 @@ func (s *Store) Sweep(wanted map[string]bool) (removed int, err error) {
 		return nil
 	})
 	if err != nil {
-		return removed, fmt.Errorf("delete unused files of recipes: %w", err)
+		return removed, i18n.Errorf("delete unused files of recipes: %w", err)
 	}
 	return removed, nil
 }

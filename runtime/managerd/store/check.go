@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash/fnv"
 	"io"
 	"os"
@@ -15,12 +14,13 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // ErrDamaged means that the file of the store cannot be used, because it is incomplete or was changed by another
 // program.
-var ErrDamaged = errors.New("it is damaged")
+var ErrDamaged = i18n.Errorf("it is damaged")
 
 // bbolt maps the file into memory and reads it in its own goroutine when it opens it. A damaged page then ends the
 // whole program with a panic or SIGBUS, which the caller cannot prevent. So this code first checks every page that
@@ -84,7 +84,7 @@ type checker struct {
 }
 
 func damaged(format string, args ...any) error {
-	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
+	return i18n.Errorf(i18n.Textf("%%w: %s", format), append([]any{ErrDamaged}, args...)...)
 }
 
 func check(file io.ReaderAt) error {

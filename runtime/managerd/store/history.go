@@ -2,14 +2,14 @@ package store
 
 import (
 	"encoding/binary"
-	"encoding/json"
-	"fmt"
 	"strings"
 	"time"
 
 	"go.etcd.io/bbolt"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/status"
 )
 
 // Record is an entry of the history, such as an operation or a change.
@@ -21,9 +21,11 @@ type Record struct {
 	Operation string    `json:"operation,omitempty"` // ID of the Do that caused it, if any
 	From      string    `json:"from,omitempty"`
 	To        string    `json:"to,omitempty"`     // of a change of state
-	Text      string    `json:"text,omitempty"`   // description without secrets
+	Text      i18n.Text `json:"text,omitempty"`   // description without secrets
 	Failed    bool      `json:"failed,omitempty"` // the change leaves a failure, or the operation is refused
 	Seq       uint64    `json:"-"`                // set by the store; newer records have higher numbers
+
+	Action status.Action `json:"action,omitzero"` // what was requested or changed; earlier versions wrote none
 
 	Run manager.CommandRun `json:"run,omitzero"` // for the kind "command"; earlier versions wrote none
 }
@@ -57,7 +59,7 @@ func (s *Store) addHistory(tx *bbolt.Tx, steps []Step, count int) (int, error) {
 	bucket.FillPercent = 1
 	for _, step := range steps {
 		for _, r := range step.History {
-			data, err := json.Marshal(r)
+			data, err := i18n.Marshal(r)
 			if err != nil {
 				return count, err
 			}
@@ -99,7 +101,7 @@ func (s *Store) Note(records ...Record) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("write the history: %w", err)
+		return i18n.Errorf("write the history: %w", err)
 	}
 	s.records = count
 	return nil
@@ -126,7 +128,7 @@ func (s *Store) History(q Query) ([]Record, error) {
 				break
 			}
 			var r Record
-			if json.Unmarshal(value, &r) != nil {
+			if i18n.Unmarshal(value, &r) != nil {
 				continue
 			}
 			if r.Seq = binary.BigEndian.Uint64(key); q.takes(r) {
@@ -136,7 +138,7 @@ func (s *Store) History(q Query) ([]Record, error) {
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read the history: %w", err)
+		return nil, i18n.Errorf("read the history: %w", err)
 	}
 	return list, nil
 }

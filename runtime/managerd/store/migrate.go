@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // migration converts a store to the next format.
@@ -35,7 +37,8 @@ func (s *Store) migrate(steps []migration) error {
 	case found == latest:
 		return nil
 	case found > latest:
-		return fmt.Errorf("%w: its format is %d, this version reads up to %d; use the version that wrote it", ErrNewer, found, latest)
+		return i18n.Errorf("%w: its format is %d, this version reads up to %d; use the version that wrote it",
+			ErrNewer, found, latest)
 	case found > 0:
 		if err := s.backup(fmt.Sprintf("format-%d", found)); err != nil {
 			return err
@@ -50,7 +53,7 @@ func (s *Store) migrate(steps []migration) error {
 		}
 		for format := max(found, 1); found > 0 && format < latest; format++ {
 			if err := steps[format-1](tx); err != nil {
-				return fmt.Errorf("convert it from format %d to %d: %w", format, format+1, err)
+				return i18n.Errorf("convert it from format %d to %d: %w", format, format+1, err)
 			}
 		}
 		return tx.Bucket(metaBucket).Put(formatKey, number(latest))
@@ -63,7 +66,7 @@ func (s *Store) backup(why string) error {
 	err := s.db.View(func(tx *bbolt.Tx) error { return tx.CopyFile(filepath.Join(s.dir, name), 0o600) })
 	if err != nil {
 		_ = os.Remove(filepath.Join(s.dir, name)) // an incomplete copy could be mistaken for a complete one
-		return fmt.Errorf("create a backup of the store: %w", err)
+		return i18n.Errorf("create a backup of the store: %w", err)
 	}
 	s.o.Log.Info("created a backup of the store", "file", name)
 	return nil

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -224,7 +225,7 @@ func runtimeData(app string, depth int, s manager.Status) string {
 func (s *Store) Export(files []File) error {
 	for _, f := range files {
 		if err := s.export(f); err != nil {
-			return fmt.Errorf("export %s: %w", f.Name, err)
+			return i18n.Errorf("export %s: %w", f.Name, err)
 		}
 	}
 	return nil
@@ -253,7 +254,7 @@ func (s *Store) export(f File) error {
 // exported returns the path of an exported file, or an error if it is outside of the export folders.
 func (s *Store) exported(name string) (string, error) {
 	if !filepath.IsLocal(filepath.FromSlash(name)) || path.Clean(name) != name || !strings.HasPrefix(name, "applications/") && !strings.HasPrefix(name, "targets/") {
-		return "", fmt.Errorf("%q is not a name for an export", name)
+		return "", i18n.Errorf("%q is not a name for an export", name)
 	}
 	return filepath.Join(s.dir, filepath.FromSlash(name)), nil
 }
@@ -265,7 +266,7 @@ func (s *Store) Unexport(name string) error {
 		err = os.RemoveAll(dir)
 	}
 	if err != nil {
-		return fmt.Errorf("remove the export %s: %w", name, err)
+		return i18n.Errorf("remove the export %s: %w", name, err)
 	}
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -53,7 +54,7 @@ type Loaded struct {
 func (l *Loaded) Empty() bool { return l.Journal == nil && len(l.Steps) == 0 }
 
 // ErrLocked means that another process uses the store (MG-3).
-var ErrLocked = errors.New("another manager uses it")
+var ErrLocked = i18n.Errorf("another manager uses it")
 
 // ErrNewer means that a later version wrote the store (MG-52).
 var ErrNewer = manager.ErrNewer
@@ -101,26 +102,27 @@ func open(dir string, o Options, steps []migration) (*Store, error) {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("open the store: %w", err)
+		return nil, i18n.Errorf("open the store: %w", err)
 	}
 	s := &Store{dir: dir, o: o}
 	file := filepath.Join(dir, fileName)
 	db, err := openFile(file)
 	if errors.Is(err, berrors.ErrTimeout) {
-		return nil, fmt.Errorf("open the store %s: %w: %s; stop it first, or use another folder", dir, ErrLocked, s.holder())
+		return nil, i18n.Errorf("open the store %s: %w: %s; stop it first, or use another folder",
+			dir, ErrLocked, s.holder())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the store %s: %w", file, err)
+		return nil, i18n.Errorf("open the store %s: %w", file, err)
 	}
 	s.db = db
 	if err := s.prepare(steps); err != nil {
 		_ = db.Close() // the first error is more useful
-		return nil, fmt.Errorf("open the store %s: %w", file, err)
+		return nil, i18n.Errorf("open the store %s: %w", file, err)
 	}
 	holder := fmt.Sprintf("%d\n%s\n", os.Getpid(), time.Now().UTC().Format(time.RFC3339))
 	if err := atomicfile.Write(filepath.Join(dir, holderName), []byte(holder), 0o600); err != nil {
 		_ = db.Close()
-		return nil, fmt.Errorf("open the store: %w", err)
+		return nil, i18n.Errorf("open the store: %w", err)
 	}
 	return s, nil
 }
@@ -167,7 +169,7 @@ func (s *Store) prepare(steps []migration) error {
 func (s *Store) Close() error {
 	_ = os.Remove(filepath.Join(s.dir, holderName)) // an error has no effect, because the lock is on the database
 	if err := s.db.Close(); err != nil {
-		return fmt.Errorf("close the store: %w", err)
+		return i18n.Errorf("close the store: %w", err)
 	}
 	return nil
 }
@@ -203,7 +205,7 @@ func (s *Store) Append(steps []Step) error {
 	for i, step := range steps {
 		data, err := manager.EncodeEvent(step.Event)
 		if err != nil {
-			return fmt.Errorf("append to the store: %w", err)
+			return i18n.Errorf("append to the store: %w", err)
 		}
 		values[i] = frame(step.At, data)
 		size += int64(len(values[i]))
@@ -227,7 +229,7 @@ func (s *Store) Append(steps []Step) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("append to the store: %w", err)
+		return i18n.Errorf("append to the store: %w", err)
 	}
 	s.last += uint64(len(steps))
 	s.pending += size
@@ -249,7 +251,7 @@ func frame(at time.Time, data []byte) []byte {
 
 func unframe(b []byte) (Step, error) {
 	if len(b) < 16 || crc32.ChecksumIEEE(b[4:]) != binary.BigEndian.Uint32(b) {
-		return Step{}, errors.New("its checksum is wrong")
+		return Step{}, i18n.Errorf("its checksum is wrong")
 	}
 	at := time.Unix(int64(binary.BigEndian.Uint64(b[4:])), int64(binary.BigEndian.Uint32(b[12:]))).UTC()
 	ev, err := manager.DecodeEvent(b[16:])
@@ -261,7 +263,7 @@ func unframe(b []byte) (Step, error) {
 func (s *Store) Load() (l *Loaded, err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			l, err = nil, fmt.Errorf("load the store %s: %w", s.dir, damaged("%v", r))
+			l, err = nil, i18n.Errorf("load the store %s: %w", s.dir, damaged("%v", r))
 		}
 	}()
 	l = &Loaded{}
@@ -277,7 +279,7 @@ func (s *Store) Load() (l *Loaded, err error) {
 			step, err := unframe(value)
 			n := binary.BigEndian.Uint64(key)
 			if next != 0 && next != n {
-				err = fmt.Errorf("event %d is missing before it", next)
+				err = i18n.Errorf("event %d is missing before it", next)
 			}
 			next = n + 1
 			switch {
@@ -292,7 +294,7 @@ func (s *Store) Load() (l *Loaded, err error) {
 		})
 	})
 	if err != nil {
-		return nil, fmt.Errorf("load the store %s: %w", s.dir, err)
+		return nil, i18n.Errorf("load the store %s: %w", s.dir, err)
 	}
 	l.Damaged = append(l.Damaged, l.Journal.Damaged()...)
 	if lost {
@@ -331,7 +333,7 @@ func (s *Store) Due() bool {
 func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 	data, err := manager.EncodeJournal(j)
 	if err != nil {
-		return fmt.Errorf("compact the store: %w", err)
+		return i18n.Errorf("compact the store: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -344,7 +346,7 @@ func (s *Store) Compact(j *manager.Journal, mark uint64) error {
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("compact the store: %w", err)
+		return i18n.Errorf("compact the store: %w", err)
 	}
 	s.pending = left
 	return nil

@@ -3,7 +3,6 @@ package template
 import (
 	"archive/zip"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -11,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/runtime/sources"
 )
@@ -35,11 +35,11 @@ func Unpack(archive *zip.Reader, dir string) error {
 
 func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
 	if len(archive.File) > entries {
-		return fmt.Errorf("the archive has %d entries, more than %d", len(archive.File), entries)
+		return i18n.Errorf("the archive has %d entries, more than %d", len(archive.File), entries)
 	}
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return fmt.Errorf("open %s: %w", dir, err)
+		return i18n.Errorf("open %s: %w", dir, err)
 	}
 	defer root.Close()
 	seen := map[string]bool{}
@@ -47,13 +47,14 @@ func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
 		name := strings.TrimSuffix(f.Name, "/")
 		switch {
 		case !recipe.ValidName(name) || strings.HasPrefix(f.Name, "/"):
-			return fmt.Errorf("the archive has an entry %q: names must be relative, inside the archive, without backslashes or control characters", f.Name)
+			return i18n.Errorf("the archive has an entry %q: names must be relative, inside the archive, "+
+				"without backslashes or control characters", f.Name)
 		case f.Mode()&fs.ModeSymlink != 0:
-			return fmt.Errorf("the archive has a link, %s: replace it with the file", f.Name)
+			return i18n.Errorf("the archive has a link, %s: replace it with the file", f.Name)
 		case f.Mode()&fs.ModeType&^fs.ModeDir != 0:
-			return fmt.Errorf("the archive has an entry %s that is neither file nor folder", f.Name)
+			return i18n.Errorf("the archive has an entry %s that is neither file nor folder", f.Name)
 		case seen[strings.ToLower(name)] && !f.Mode().IsDir():
-			return fmt.Errorf("the archive has two entries %s, or names that differ only in letter case", f.Name)
+			return i18n.Errorf("the archive has two entries %s, or names that differ only in letter case", f.Name)
 		}
 		seen[strings.ToLower(name)] = true
 		if f.Mode().IsDir() {
@@ -73,7 +74,7 @@ func unpack(archive *zip.Reader, dir string, entries int, bytes int64) error {
 
 func mkdirAll(root *os.Root, name string) error {
 	if err := root.MkdirAll(filepath.FromSlash(name), 0o755); err != nil {
-		return fmt.Errorf("make %s: %w", name, err)
+		return i18n.Errorf("make %s: %w", name, err)
 	}
 	return nil
 }
@@ -87,7 +88,7 @@ func extract(root *os.Root, f *zip.File, name string, left int64) (n int64, err 
 	}
 	in, err := f.Open()
 	if err != nil {
-		return 0, fmt.Errorf("unpack %s: %w", f.Name, err)
+		return 0, i18n.Errorf("unpack %s: %w", f.Name, err)
 	}
 	defer in.Close()
 	mode := fs.FileMode(0o644)
@@ -96,15 +97,15 @@ func extract(root *os.Root, f *zip.File, name string, left int64) (n int64, err 
 	}
 	out, err := root.OpenFile(filepath.FromSlash(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
-		return 0, fmt.Errorf("unpack %s: %w", f.Name, err)
+		return 0, i18n.Errorf("unpack %s: %w", f.Name, err)
 	}
 	defer func() { err = errors.Join(err, out.Close()) }()
 	n, err = io.Copy(out, io.LimitReader(in, left+1))
 	switch {
 	case err != nil:
-		return n, fmt.Errorf("unpack %s: %w", f.Name, err)
+		return n, i18n.Errorf("unpack %s: %w", f.Name, err)
 	case n > left:
-		return n, fmt.Errorf("the archive holds more than %d MiB unpacked", MaxUnpacked>>20)
+		return n, i18n.Errorf("the archive holds more than %d MiB unpacked", MaxUnpacked>>20)
 	}
 	return n, nil
 }

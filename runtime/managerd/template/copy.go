@@ -3,7 +3,6 @@ package template
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
@@ -122,15 +122,16 @@ func copyOnly(ctx context.Context, from, to, former string, wanted func(name str
 			return nil
 		}
 		if entries++; entries > MaxEntries {
-			return fmt.Errorf("it has more than %d files; leave out what the application does not need (.rbcignore)", MaxEntries)
+			return i18n.Errorf("it has more than %d files; leave out what the application does not need (.rbcignore)",
+				MaxEntries)
 		}
 		switch {
 		case d.Type()&fs.ModeSymlink != 0:
-			return fmt.Errorf("%s is a symbolic link: copy the file instead", name)
+			return i18n.Errorf("%s is a symbolic link: copy the file instead", name)
 		case d.IsDir():
 			return root.Mkdir(filepath.FromSlash(name), 0o755)
 		case !d.Type().IsRegular():
-			return fmt.Errorf("%s is not a regular file: remove it", name)
+			return i18n.Errorf("%s is not a regular file: remove it", name)
 		}
 		n, shared := shareFile(source, name, former, to, left)
 		if !shared {
@@ -155,7 +156,7 @@ func shareFile(source fs.FS, name, former, to string, left int64) (n int64, shar
 	return old.Size, equal && os.Link(filepath.Join(former, name), filepath.Join(to, name)) == nil
 }
 
-var errHuge = fmt.Errorf("it has more than %d MiB; leave out what the application does not need (.rbcignore)",
+var errHuge = i18n.Errorf("it has more than %d MiB; leave out what the application does not need (.rbcignore)",
 	MaxUnpacked>>20)
 
 func copyFile(source fs.FS, name string, root *os.Root, left int64) (n int64, err error) {

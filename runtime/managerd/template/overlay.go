@@ -2,12 +2,12 @@ package template
 
 import (
 	"context"
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/recipe"
@@ -54,7 +54,7 @@ func (f folders) aboveLayers(o *load.Overlay) (list []source, err error) {
 	if o.Git {
 		parts, read := f.parts[o.Source]
 		if list = slices.Clone(parts); !read {
-			return nil, fmt.Errorf("its source %s needs a folder on the disk", o.Source)
+			return nil, i18n.Errorf("its source %s needs a folder on the disk", o.Source)
 		}
 	} else if o.Source != "" {
 		if list, err = f.files(o.Source); err != nil {

@@ -6,13 +6,13 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/measure"
@@ -92,16 +92,16 @@ func recipesWith(fsys fs.FS, loaded *load.Result, parts map[string][]source) ([]
 			files, err = folders.files(dir)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the recipe of %s: %w", c.Name, err)
+			return nil, i18n.Errorf("read the recipe of %s: %w", c.Name, err)
 		}
 		probes, err := probesOf(fsys, c.Name)
 		if err != nil {
-			return nil, fmt.Errorf("read the probes of %s: %w", c.Name, err)
+			return nil, i18n.Errorf("read the probes of %s: %w", c.Name, err)
 		}
 		if files = append(files, probes...); len(files) > 0 {
 			slices.SortFunc(files, func(x, y source) int { return strings.Compare(x.Name, y.Name) })
 			if err := withinLimits(files); err != nil {
-				return nil, fmt.Errorf("read the recipe of %s: %w", c.Name, err)
+				return nil, i18n.Errorf("read the recipe of %s: %w", c.Name, err)
 			}
 			list = append(list, recipeOf(c.Name, files))
 		}
@@ -194,11 +194,12 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	}
 	switch {
 	case info.Mode()&fs.ModeSymlink != 0:
-		return source{}, fmt.Errorf("%s is a symbolic link: recipes must not contain links; copy the file instead", name)
+		return source{}, i18n.Errorf("%s is a symbolic link: recipes must not contain links; copy the file instead",
+			name)
 	case !info.Mode().IsRegular():
-		return source{}, fmt.Errorf("%s is not a regular file: remove it from the recipe", name)
+		return source{}, i18n.Errorf("%s is not a regular file: remove it from the recipe", name)
 	case !recipe.ValidName(as):
-		return source{}, fmt.Errorf("%q cannot be sent: names have at most %d bytes, "+
+		return source{}, i18n.Errorf("%q cannot be sent: names have at most %d bytes, "+
 			"without control characters or backslashes; rename it", name, recipe.MaxNameLength)
 	}
 	f, err := fsys.Open(name)
@@ -209,7 +210,7 @@ func digest(fsys fs.FS, name, as string) (source, error) {
 	h := sha256.New()
 	size, err := io.Copy(h, f)
 	if err != nil {
-		return source{}, fmt.Errorf("read %s: %w", name, err)
+		return source{}, i18n.Errorf("read %s: %w", name, err)
 	}
 	mode := "0644"
 	if info.Mode().Perm()&0o111 != 0 {
@@ -225,7 +226,7 @@ func withinLimits(files []source) error {
 			size += f.Size
 		}
 		if i > 0 && files[i-1].Name == f.Name {
-			return fmt.Errorf("both the recipe and the probes have a file %s; rename the one of the recipe", f.Name)
+			return i18n.Errorf("both the recipe and the probes have a file %s; rename the one of the recipe", f.Name)
 		}
 	}
 	return checkSize(len(files), size)
@@ -234,10 +235,11 @@ func withinLimits(files []source) error {
 func checkSize(files int, size int64) error {
 	switch {
 	case files > recipe.MaxFiles:
-		return fmt.Errorf("it has %d files, more than %d; leave out what it does not need (.rbcignore)",
+		return i18n.Errorf("it has %d files, more than %d; leave out what it does not need (.rbcignore)",
 			files, recipe.MaxFiles)
 	case size > recipe.MaxBytes:
-		return fmt.Errorf("it has %d MiB, more than %d; let the recipe download large files, or leave them out (.rbcignore)",
+		return i18n.Errorf("it has %d MiB, more than %d; let the recipe download large files, "+
+			"or leave them out (.rbcignore)",
 			size>>20, recipe.MaxBytes>>20)
 	}
 	return nil

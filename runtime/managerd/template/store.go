@@ -16,6 +16,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
@@ -84,7 +85,7 @@ func (r *Refused) Error() string {
 }
 
 // ErrKnown is the error for a template whose name and version exist already (MG-10).
-var ErrKnown = errors.New("a template with that name and version exists already")
+var ErrKnown = i18n.Errorf("a template with that name and version exists already")
 
 // Store manages the folder of templates. Its methods may be called from any goroutine.
 type Store struct {
@@ -101,11 +102,11 @@ const unfinished = ".new-"
 // damaged and its files are not changed (MG-53). If two templates have the same identity, the first one counts.
 func Open(dir string) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the folder of templates: %w", err)
+		return nil, i18n.Errorf("make the folder of templates: %w", err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("read the folder of templates: %w", err)
+		return nil, i18n.Errorf("read the folder of templates: %w", err)
 	}
 	s := &Store{dir: dir, all: map[ID]*Template{}}
 	for _, e := range entries {
@@ -113,7 +114,7 @@ func Open(dir string) (*Store, error) {
 		switch {
 		case strings.HasPrefix(e.Name(), unfinished): // left by a crash during loading; it was never visible
 			if err := os.RemoveAll(path); err != nil {
-				return nil, fmt.Errorf("clear %s: %w", path, err)
+				return nil, i18n.Errorf("clear %s: %w", path, err)
 			}
 		case e.IsDir():
 			t := restore(path)
@@ -155,11 +156,11 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 	d := result.App.Descriptor
 	t := &Template{ID: ID{d.Name, d.Version}, Dir: dir, App: result.App, Images: result.Images, Findings: problems}
 	if !model.IsAppName(d.Name) || strings.ContainsAny(d.Version, "/\\\x00") || strings.HasPrefix(d.Name, ".") {
-		return nil, fmt.Errorf("load %s: %q cannot be a template's name with version %q", dir, d.Name, d.Version)
+		return nil, i18n.Errorf("load %s: %q cannot be a template's name with version %q", dir, d.Name, d.Version)
 	}
 	var err error
 	if t.Targets, err = Targets(fsys, t.App.Graph); err != nil {
-		return nil, fmt.Errorf("load %s: %w", dir, err)
+		return nil, i18n.Errorf("load %s: %w", dir, err)
 	}
 	t.GitSources = result.GitSources()
 	parts, err := partsOf(dir, result)
@@ -170,7 +171,7 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 		t.Recipes, err = recipesWith(fsys, result, parts)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("load %s: %w", dir, err)
+		return nil, i18n.Errorf("load %s: %w", dir, err)
 	}
 	return t, nil
 }
@@ -224,7 +225,7 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 	defer s.installing.Unlock()
 	source, err := filepath.Abs(source)
 	if err != nil {
-		return nil, fmt.Errorf("find %s: %w", source, err)
+		return nil, i18n.Errorf("find %s: %w", source, err)
 	}
 	result, problems := check.Dir(os.DirFS(source), load.Options{})
 	if check.Blocked(problems) || !result.HasGraph || result.Recipe {
@@ -236,15 +237,15 @@ func (s *Store) Load(ctx context.Context, source string, o Loading) (*Template, 
 	}
 	copied, err := os.MkdirTemp(s.dir, unfinished)
 	if err != nil {
-		return nil, fmt.Errorf("load %s: %w", source, err)
+		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
 	defer os.RemoveAll(copied)
 	if err := copyApplication(ctx, source, result, copied, filepath.Join(s.dir, id.String())); err != nil {
-		return nil, fmt.Errorf("load %s: %w", source, err)
+		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
 	t, err := Read(copied) // the original may have changed since the check
 	if err != nil {
-		return nil, fmt.Errorf("load %s: %w", source, err)
+		return nil, i18n.Errorf("load %s: %w", source, err)
 	}
 	return s.put(t, copied, o)
 }
@@ -254,15 +255,17 @@ func (s *Store) check(source string, id ID, app *model.Application, replace bool
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, known := s.all[id]; known && !replace {
-		return fmt.Errorf("load %s: %s: %w; give it another version, or delete that one", source, id, ErrKnown)
+		return i18n.Errorf("load %s: %s: %w; give it another version, or delete that one", source, id, ErrKnown)
 	}
 	if rel, err := filepath.Rel(s.dir, source); err == nil && rel != ".." && !strings.HasPrefix(rel, ".."+string(filepath.Separator)) {
-		return fmt.Errorf("load %s: it is in the manager's own folder; load the application from its source folder", source)
+		return i18n.Errorf("load %s: it is in the manager's own folder; load the application from its source folder",
+			source)
 	}
 	prefix := app.Descriptor.ExportsPrefix
 	for other, t := range s.all {
 		if prefix != "" && t.Damaged == nil && other.Name != id.Name && t.App.Descriptor.ExportsPrefix == prefix {
-			return fmt.Errorf("load %s: the template %s exports the prefix %q already; choose another exports-prefix", source, other, prefix)
+			return i18n.Errorf("load %s: the template %s exports the prefix %q already; choose another exports-prefix",
+				source, other, prefix)
 		}
 	}
 	return nil
@@ -272,7 +275,7 @@ func (s *Store) check(source string, id ID, app *model.Application, replace bool
 func (s *Store) put(t *Template, copied string, o Loading) (*Template, error) {
 	if o.Keep != nil {
 		if err := o.Keep(t); err != nil {
-			return nil, fmt.Errorf("load %s: %w", t.ID, err)
+			return nil, i18n.Errorf("load %s: %w", t.ID, err)
 		}
 	}
 	dir := filepath.Join(s.dir, t.String())
@@ -282,7 +285,7 @@ func (s *Store) put(t *Template, copied string, o Loading) (*Template, error) {
 	if _, err := os.Lstat(dir); err == nil {
 		old = copied + ".old"
 		if err := os.Rename(dir, old); err != nil {
-			return nil, fmt.Errorf("keep %s: %w", t.ID, err)
+			return nil, i18n.Errorf("keep %s: %w", t.ID, err)
 		}
 		defer os.RemoveAll(old)
 	}
@@ -290,7 +293,7 @@ func (s *Store) put(t *Template, copied string, o Loading) (*Template, error) {
 		if old != "" {
 			err = errors.Join(err, os.Rename(old, dir))
 		}
-		return nil, fmt.Errorf("keep %s: %w", t.ID, err)
+		return nil, i18n.Errorf("keep %s: %w", t.ID, err)
 	}
 	kept := *t
 	kept.Dir = dir
@@ -302,19 +305,19 @@ func (s *Store) put(t *Template, copied string, o Loading) (*Template, error) {
 func (s *Store) LoadArchive(ctx context.Context, file string, o Loading) (*Template, error) {
 	archive, err := zip.OpenReader(file)
 	if err != nil {
-		return nil, fmt.Errorf("open the archive %s: %w", file, err)
+		return nil, i18n.Errorf("open the archive %s: %w", file, err)
 	}
 	defer archive.Close()
 	dir, err := os.MkdirTemp("", "roboconf-template-")
 	if err != nil {
-		return nil, fmt.Errorf("unpack %s: %w", file, err)
+		return nil, i18n.Errorf("unpack %s: %w", file, err)
 	}
 	defer os.RemoveAll(dir)
 	if err := Unpack(&archive.Reader, dir); err != nil {
-		return nil, fmt.Errorf("unpack %s: %w", file, err)
+		return nil, i18n.Errorf("unpack %s: %w", file, err)
 	}
 	if err := sources.Confined(topOf(dir)); err != nil {
-		return nil, fmt.Errorf("load %s: %w", file, err)
+		return nil, i18n.Errorf("load %s: %w", file, err)
 	}
 	return s.Load(ctx, topOf(dir), o)
 }
@@ -344,10 +347,10 @@ func (s *Store) Delete(id ID) error {
 	}
 	gone := filepath.Join(s.dir, unfinished+"gone")
 	if err := os.Rename(t.Dir, gone); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("delete the template %s: %w", id, err)
+		return i18n.Errorf("delete the template %s: %w", id, err)
 	}
 	if err := os.RemoveAll(gone); err != nil {
-		return fmt.Errorf("delete the template %s: %w", id, err)
+		return i18n.Errorf("delete the template %s: %w", id, err)
 	}
 	return nil
 }

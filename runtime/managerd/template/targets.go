@@ -1,12 +1,12 @@
 package template
 
 import (
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
@@ -53,7 +53,7 @@ func DockerTarget(targets []Target, component string) (found Target) {
 func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 	fsys, err := load.Model(fsys)
 	if err != nil {
-		return nil, fmt.Errorf("open the folder of the model: %w", err)
+		return nil, i18n.Errorf("open the folder of the model: %w", err)
 	}
 	var list []Target
 	files := map[string]string{} // by id
@@ -64,7 +64,7 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 		dir := path.Join("graph", c.Name)
 		names, err := fs.Glob(fsys, dir+"/*.properties")
 		if err != nil {
-			return nil, fmt.Errorf("look for targets in %s: %w", dir, err)
+			return nil, i18n.Errorf("look for targets in %s: %w", dir, err)
 		}
 		names = slices.DeleteFunc(names, func(name string) bool { return textfile.IsStray(path.Base(name)) })
 		for _, name := range names {
@@ -73,7 +73,8 @@ func Targets(fsys fs.FS, g *model.Graph) ([]Target, error) {
 				return nil, err
 			}
 			if other, taken := files[t.ID]; taken {
-				return nil, fmt.Errorf("read %s: %s has the same id %q; give each target its own id", name, other, t.ID)
+				return nil,
+					i18n.Errorf("read %s: %s has the same id %q; give each target its own id", name, other, t.ID)
 			}
 			files[t.ID] = name
 			t.Component = c.Name
@@ -100,7 +101,7 @@ func InheritedTarget(g *model.Graph, targets []Target, component string) Target 
 func readTarget(fsys fs.FS, name string) (Target, error) {
 	text, _, err := textfile.Read(fsys, name)
 	if err != nil {
-		return Target{}, fmt.Errorf("read %s: %w", name, err)
+		return Target{}, i18n.Errorf("read %s: %w", name, err)
 	}
 	t, err := ParseTarget(name, text)
 	if err != nil {
@@ -119,11 +120,13 @@ func ParseTarget(what, text string) (Target, error) {
 	id, ok := file.Find("id")
 	switch {
 	case !ok || id.Value == "":
-		return Target{}, fmt.Errorf("read %s: the target has no id; add a line such as \"id = my-machines\"", what)
+		return Target{}, i18n.Errorf("read %s: the target has no id; add a line such as \"id = my-machines\"", what)
 	case !ValidID(id.Value):
-		return Target{}, fmt.Errorf("read %s: %q cannot be the id of a target: use at most 100 letters, digits, dots, dashes and underscores, beginning with a letter or a digit", what, id.Value)
+		return Target{}, i18n.Errorf("read %s: %q cannot be the id of a target: use at most 100 letters, digits, "+
+			"dots, dashes and underscores, beginning with a letter or a digit", what, id.Value)
 	case file.Value("handler") == "":
-		return Target{}, fmt.Errorf("read %s: the target %s has no handler; add a line such as \"handler = local\"", what, id.Value)
+		return Target{}, i18n.Errorf("read %s: the target %s has no handler; add a line such as \"handler = local\"",
+			what, id.Value)
 	}
 	return Target{ID: id.Value, Text: withoutKey(file, "id")}, nil
 }

@@ -2,63 +2,59 @@
 package recorded
 
 import (
-	"strings"
+	"cmp"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/operation"
+	"github.com/roboconf/workbench/runtime/status"
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// Entry returns the entry of a record, without its time; false if timelines leave it out. A record shows only by its
-// text that an instance was added or removed.
+// Entry returns the entry of a record, without its time; false if timelines leave it out.
 func Entry(r api.Record) (trace.Entry, bool) {
+	e, shown := entry(r, r.Did())
+	e.Text = e.Words.String()
+	return e, shown
+}
+
+func entry(r api.Record, did status.Action) (trace.Entry, bool) {
 	switch r.Kind {
 	case "operation":
-		// The history names an operation that has no words by its type, such as SetRecipes.
-		worded := strings.Contains(r.Text, " ") || r.Text == strings.ToLower(r.Text)
-		return trace.Entry{Kind: trace.Operation, Text: liveWords(r.Text)}, worded && !r.Failed // its refusal follows
+		shown := did.Verb != status.VerbInternal && !r.Failed // its refusal follows
+		return trace.Entry{Kind: trace.Operation, Words: cmp.Or(liveWords(did), olderWords(r), r.Text)}, shown
 	case "refusal":
-		if request, why, found := strings.Cut(r.Text, ": "); found && strings.HasPrefix(request, "request ") {
-			r.Text = liveWords(request) + ": " + why
-		}
-		return trace.Entry{Kind: trace.Operation, Text: "refused: " + r.Text, Problem: true}, true
+		why := cmp.Or(i18n.Join(": ", liveWords(did), did.Reason), r.Text)
+		return trace.Entry{Kind: trace.Operation, Words: i18n.Textf("refused: %s", why), Problem: true}, true
 	case "change", "restart":
 	default:
-		return trace.Entry{Kind: trace.Operation, Text: r.Text}, r.Kind == "rule" || r.Kind == "command"
+		return trace.Entry{Kind: trace.Operation, Words: r.Text}, r.Kind == "rule" || r.Kind == "command"
 	}
-	e := trace.Entry{Kind: trace.State, Path: r.Instance, From: r.From, To: r.To, Text: r.Text}
-	switch r.Text {
-	case "added":
+	e := trace.Entry{Kind: trace.State, Path: r.Instance, From: r.From, To: r.To, Words: r.Text}
+	switch did.Verb {
+	case status.VerbAdd:
 		e.From = ""
-	case "removed":
+	case status.VerbRemove:
 		e.To = ""
 	}
 	e.Problem = r.To == lifecycle.Problem.String() || r.Failed
 	return e, e.From != e.To || r.Failed || r.Kind == "restart"
 }
 
-// liveWords returns an operation of the history in the words that users type. The stored words differ for some.
-func liveWords(recorded string) string {
-	verb, rest, _ := strings.Cut(recorded, " ")
-	switch verb {
-	case "request":
-		name, path, _ := strings.Cut(rest, " of ")
-		if state, err := lifecycle.ParseState(name); err == nil {
-			return operation.Words(manager.Request{Path: path, State: state})
-		}
-	case "deploy":
-		_, path, _ := strings.Cut(rest, "start")
-		return operation.Words(manager.DeployAndStart{Path: strings.TrimSpace(path)})
-	case "stop":
-		return operation.Words(manager.StopAll{Path: rest})
-	case "undeploy":
-		return operation.Words(manager.UndeployAll{Path: rest})
-	case "rename":
-		if path, name, found := strings.Cut(rest, " to "); found {
-			return operation.Words(manager.Rename{Path: path, Name: name})
-		}
+// liveWords returns an action in the words that users type; "" if the history has the same ones.
+func liveWords(a status.Action) i18n.Text {
+	switch a.Verb {
+	case status.VerbRequest:
+		return operation.Text(operation.Request{Path: a.Path, State: a.State})
+	case status.VerbStartAll:
+		return operation.Text(operation.DeployAndStart{Path: a.Path})
+	case status.VerbStopAll:
+		return operation.Text(operation.StopAll{Path: a.Path})
+	case status.VerbUndeployAll:
+		return operation.Text(operation.UndeployAll{Path: a.Path})
+	case status.VerbRename:
+		return operation.Text(operation.Rename{Path: a.Path, Name: a.Name})
 	}
-	return recorded
+	return ""
 }

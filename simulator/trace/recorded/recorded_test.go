@@ -3,6 +3,7 @@ package recorded
 import (
 	"testing"
 
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 )
@@ -21,8 +22,8 @@ func TestEarlierOperationsHaveTheWordsOfLiveOnes(t *testing.T) {
 		"execute grow":                       "execute grow",
 	} {
 		e, shown := Entry(api.Record{Kind: "operation", Text: recorded})
-		if !shown || e.Text != want || locale.French().Whole(e.Text) == e.Text {
-			t.Errorf("%q is %q, in French %q; want %q", recorded, e.Text, locale.French().Whole(e.Text), want)
+		if !shown || e.Text != want || locale.In(diag.French, e.Words) == e.Text {
+			t.Errorf("%q is %q, in French %q; want %q", recorded, e.Text, locale.In(diag.French, e.Words), want)
 		}
 	}
 }
