@@ -377,7 +377,7 @@ func TestAStoppedClient(t *testing.T) {
 		})
 	}
 	for range events {
-		d.Feed().Publish(feed.Event{What: feed.Said, Text: strings.Repeat("x", 500)})
+		d.Feed().Publish(feed.Event{What: feed.Said, Text: i18n.Raw(strings.Repeat("x", 500))})
 	}
 	work.Wait()
 	d.Remove()

@@ -213,7 +213,7 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 		}
 	}
 	r := checks.Combine(e.Query.Event, all)
-	return agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: r.Reason.String()}
+	return agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: r.Reason}
 }
 
 // manyInstances is the number of instances from which agents report only the measurements that matter to a rule. The others

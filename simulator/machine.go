@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -142,7 +143,7 @@ func (w *World) made(c *client, fails bool) {
 		c.box.power = gone
 		text := words(w.rule(c, profile.Create), "the target could not create the machine")
 		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "not created: " + text, Problem: true})
-		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
+		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: i18n.Pending(text)})
 		return
 	}
 	c.box.address = w.nextAddress()
@@ -185,7 +186,7 @@ func (w *World) configured(c *client, fails bool) {
 		text = words(w.rule(c, profile.Configure), "the target could not configure the machine")
 		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "not configured: " + text, Problem: true})
 	}
-	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
+	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: i18n.Pending(text)})
 }
 
 // boot starts the agent of a machine. A machine that fails to boot sends nothing, so its manager waits for a heartbeat.
@@ -299,7 +300,7 @@ func (w *World) terminated(c *client, fails bool) {
 	if fails && c.box.power != gone {
 		text := words(w.rule(c, profile.Terminate), "the target could not terminate the machine")
 		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "not terminated: " + text, Problem: true})
-		w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
+		w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen, Error: i18n.Pending(text)})
 		return
 	}
 	w.raze(c)

@@ -244,14 +244,14 @@ func (w *World) changed(e manager.Changed) {
 	}
 	i := w.known(e.Path)
 	if i != nil && i.Machine && e.From == e.To && e.Cause != "" {
-		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Text: e.Cause, Problem: true})
+		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Text: e.Cause.String(), Problem: true})
 		return
 	}
 	if i == nil || !i.Machine && (e.To != lifecycle.NotDeployed || w.owned(&i.Instance)) || i.State == e.To {
 		return
 	}
 	w.note(trace.Entry{
-		Kind: trace.State, Path: e.Path, From: i.State.String(), To: e.To.String(), Text: e.Reason(),
+		Kind: trace.State, Path: e.Path, From: i.State.String(), To: e.To.String(), Text: e.Reason().String(),
 		Problem: e.To == lifecycle.Problem || e.Failure != nil,
 	})
 	i.State = e.To
@@ -260,7 +260,7 @@ func (w *World) changed(e manager.Changed) {
 		i.Address = c.box.address
 	}
 	if e.To == lifecycle.NotDeployed {
-		w.bury(&i.Instance, e.Reason())
+		w.bury(&i.Instance, e.Reason().String())
 	}
 }
 
@@ -282,7 +282,7 @@ func (w *World) bury(i *property.Instance, cause string) {
 }
 
 func (w *World) appeared(e manager.Changed) {
-	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Text: e.Reason()}
+	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Text: e.Reason().String()}
 	if e.Removed {
 		w.audit.growth.remove(e.Path)
 		entry.From, entry.To = e.From.String(), ""

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -196,7 +197,7 @@ func (w *World) ended(c *client, arg uint64) {
 	}
 	exit, reason := r.result()
 	w.noteEnd(r, exit, reason)
-	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: reason, Took: w.now - r.began, NeedsRestart: r.needsRestart})
+	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: i18n.Pending(reason), Took: w.now - r.began, NeedsRestart: r.needsRestart})
 }
 
 // result returns the exit code of a recipe, and the reason of a failure.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -103,7 +104,7 @@ func (w *World) serviceDue(c *client, serial uint64) {
 	if !s.alive() {
 		c.box.removeService(s.start.path)
 	}
-	w.step(c, agent.ServiceChanged{Path: s.start.path, State: s.state, ExitCode: s.exit, Error: s.reason})
+	w.step(c, agent.ServiceChanged{Path: s.start.path, State: s.state, ExitCode: s.exit, Error: i18n.Pending(s.reason)})
 }
 
 // crashService kills the process of an instance.

@@ -74,7 +74,7 @@ func failureMessage(s manager.Status) pane.Tell {
 	case f == nil:
 		return pane.Tell{Text: s.Path + " has a problem.", Problem: true}
 	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready:
-		tell.Text = s.Path + "  " + explain.Word(s) + ": " + f.Message
+		tell.Text = s.Path + "  " + explain.Word(s).String() + ": " + f.Message
 	default:
 		tell.Text = fmt.Sprintf("%s of %s failed: %s", f.Operation, s.Path, f.Message)
 	}

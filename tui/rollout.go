@@ -27,7 +27,7 @@ func (rs *runs) rolloutActions() []pane.Action {
 		r = v.Rollout
 	}
 	control := func(id, title string, op manager.Op) pane.Action {
-		return wish(id, "", title, sanitize.Plain(explain.NotForRollout(r, op)), pane.Operate{Op: op})
+		return wish(id, "", title, sanitize.Plain(explain.NotForRollout(r, op).String()), pane.Operate{Op: op})
 	}
 	return []pane.Action{
 		control("rollout.pause", "Pause the rollout", manager.PauseRollout{}),

@@ -72,7 +72,7 @@ func (rs *runs) experiments(path string) []experiment {
 	}
 	stopped := ""
 	if !s.Machine {
-		stopped = explain.NotStoppable(s.State, false)
+		stopped = explain.NotStoppable(s.State, false).String()
 	}
 	remove := []scenario.Step{scenario.Do{Op: manager.Remove{Path: path}}}
 	if s.State != lifecycle.NotDeployed {

@@ -35,10 +35,10 @@ func (rs *runs) why(path string) []overlay.Line {
 	if !ok {
 		return []overlay.Line{{Text: path + " is not in the run."}}
 	}
-	heading := path + " is " + explain.Word(s) + "."
+	heading := path + " is " + explain.Word(s).String() + "."
 	switch {
 	case pane.RecipeFailed(s):
-		heading = path + rs.look.Colon() + rs.look.Say(explain.Word(s))
+		heading = path + rs.look.Colon() + rs.look.Say(explain.Word(s).String())
 	case s.State == lifecycle.Problem:
 		heading = path + " has a problem."
 	}

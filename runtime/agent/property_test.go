@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -238,7 +239,7 @@ func (p *storyGenerator) answerPause() {
 		sum := at.missing[0]
 		p.send(&message.BlobChunk{SHA256: sum, Total: 4, Data: []byte("1234"), Missing: p.chance.IntN(10) == 0})
 		if p.a.pause.id == at.id {
-			p.step(ChunkStored{SHA256: sum, Complete: p.chance.IntN(2) == 0, Error: []string{"", "", "", "disk full"}[p.chance.IntN(4)]})
+			p.step(ChunkStored{SHA256: sum, Complete: p.chance.IntN(2) == 0, Error: i18n.Raw([]string{"", "", "", "disk full"}[p.chance.IntN(4)])})
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -370,7 +371,7 @@ func TestImageTellsEachNewReasonOnce(t *testing.T) {
 	x.finish()
 	x.taken()
 	for _, reason := range []string{"no port", "no port", "status 500"} {
-		x.do(ServiceChanged{Path: server, State: ServiceUnready, Error: reason})
+		x.do(ServiceChanged{Path: server, State: ServiceUnready, Error: i18n.Raw(reason)})
 	}
 	x.do(ServiceChanged{Path: server, State: ServiceReady, Note: "relayed"})
 	var got []string

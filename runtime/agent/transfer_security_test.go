@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -71,7 +72,7 @@ func TestPiecesThatTheStoreRefuses(t *testing.T) {
 		id := x.ask(deploy(recipe("a")))
 		x.do(FilesChecked{ID: effect[CheckFiles](x).ID, Missing: []string{digest(0)}})
 		x.ask(&message.BlobChunk{SHA256: digest(0), Offset: 9, Total: 4, Data: []byte("12")})
-		x.do(ChunkStored{SHA256: digest(0), Error: reason})
+		x.do(ChunkStored{SHA256: digest(0), Error: i18n.Raw(reason)})
 		if r := x.result(id); r.Outcome != message.Failed || !strings.Contains(r.Reason, reason) {
 			t.Errorf("ended %+v", r)
 		}

@@ -291,7 +291,7 @@ func TestScriptsOfTheTarget(t *testing.T) {
 			t.Fatalf("notified %+v", changed)
 		}
 		if fails {
-			if r := x.result(id); r.Outcome != message.Failed || r.ExitCode != 3 || changed[0].Problem.Message != e.Error {
+			if r := x.result(id); r.Outcome != message.Failed || r.ExitCode != 3 || changed[0].Problem.Message != e.Error.String() {
 				t.Errorf("result %+v, problem %+v", r, changed[0].Problem)
 			}
 		}

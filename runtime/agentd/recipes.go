@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -69,7 +70,7 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 	h.cancel, h.running = nil, 0
 	h.mu.Unlock()
 	h.loop.Post(agent.Ended{
-		ID: r.ID, ExitCode: result.ExitCode, Error: result.Error, Took: time.Since(begun), Cause: result.Cause,
+		ID: r.ID, ExitCode: result.ExitCode, Error: i18n.Pending(result.Error), Took: time.Since(begun), Cause: result.Cause,
 		NeedsRestart: result.NeedsRestart,
 	})
 	h.services.Resume(r.View.Path)

@@ -3,6 +3,7 @@ package agentd
 import (
 	"context"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -22,7 +23,7 @@ func (h *effectHandler) respawn(ctx context.Context, e agent.Respawn) {
 		defer close(ended)
 		if r := h.startAgain(ctx, e.View); r.Failed() {
 			h.loop.Post(agent.ServiceChanged{
-				Path: e.View.Path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: r.Error, Cause: r.Cause,
+				Path: e.View.Path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: i18n.Pending(r.Error), Cause: r.Cause,
 			})
 			return
 		}

@@ -88,7 +88,7 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 	for _, name := range names {
 		r := h.script(ctx, e.View, filepath.Join(dir, filepath.FromSlash(name)))
 		if r.Failed() && answer.Error == "" {
-			answer.ExitCode, answer.Error = r.ExitCode, name+": "+r.Error
+			answer.ExitCode, answer.Error = r.ExitCode, i18n.Pending(name+": "+r.Error)
 		}
 	}
 	if ctx.Err() == nil { // otherwise the next process reports that they were interrupted

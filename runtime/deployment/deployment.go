@@ -434,7 +434,7 @@ func (s *Running) changeRecord(change func(*Stored)) error {
 
 // announce publishes a text as an event.
 func (s *Running) announce(text i18n.Text) {
-	s.Feed().Publish(feed.Event{What: feed.Said, Text: text.String()})
+	s.Feed().Publish(feed.Event{What: feed.Said, Text: text})
 }
 
 // Feed returns the events of the manager.

@@ -41,7 +41,7 @@ func (s *Running) Manage(ctx context.Context) error {
 	expiry.removes = s.Current().removesExpired()
 	down := func() error {
 		return s.Down(context.WithoutCancel(ctx), removal.Timeout(s.Environment), func(r api.Report) {
-			s.Feed().Publish(feed.Event{What: feed.Progress, Text: r.Text.String(), Unclean: r.Unclean})
+			s.Feed().Publish(feed.Event{What: feed.Progress, Text: r.Text, Unclean: r.Unclean})
 		})
 	}
 	for {
@@ -92,7 +92,7 @@ func (s *Running) deployed() (there, deployed bool) {
 // progress tells users what takes time: while the deployment opens by Options.Progress, then as an event.
 func (s *Running) progress(text i18n.Text) {
 	if s.opened.Load() {
-		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text.String()})
+		s.Feed().Publish(feed.Event{What: feed.Progress, Text: text})
 	} else if s.tell != nil {
 		s.tell(text)
 	}

@@ -134,7 +134,7 @@ func (d *moving) story() (text string) {
 	d.Must(err)
 	for _, r := range records {
 		if r.Kind == managerd.TakeoverRecord {
-			text += r.Text + "\n"
+			text += r.Text.String() + "\n"
 		}
 	}
 	return text

@@ -39,7 +39,7 @@ func requestsOf(records []api.Record, id string) (list requests) {
 	verbs := []string{verbStartAll, verbStopAll, verbUndeployAll, verbRemove, verbAdd, verbStart, verbStop, verbUndeploy}
 	for _, r := range records {
 		for _, verb := range verbs {
-			if path, is := strings.CutPrefix(r.Text, verb); is && r.Operation == id && r.Kind == "operation" {
+			if path, is := strings.CutPrefix(r.Text.String(), verb); is && r.Operation == id && r.Kind == "operation" {
 				list = append(list, request{r.At, verb, path})
 			}
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -44,7 +45,7 @@ func TestResultOfRequests(t *testing.T) {
 	} {
 		records := []api.Record{{At: asked, Kind: "operation", Operation: "other", Text: "undeploy /vm"}}
 		for text := range strings.SplitSeq(c.requests, ", ") {
-			records = append(records, api.Record{At: asked, Kind: "operation", Operation: "run", Text: text})
+			records = append(records, api.Record{At: asked, Kind: "operation", Operation: "run", Text: i18n.Raw(text)})
 		}
 		c.server.Path = "/vm/server"
 		list, all := requestsOf(records, "run"), []status{{Path: "/vm", Machine: true, State: started}, c.server}

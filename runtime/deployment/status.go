@@ -81,10 +81,10 @@ func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Digest, i.Upgrade = s.Version.Short(), explain.Needs(s).String()
 	i.Service, i.Crashes, i.Draining = s.Service, s.Crashes, s.Draining
 	i.Age, i.Weight, i.Surge = s.Age, s.Weight, s.Surge
-	if word, _ := i.Now(); word != sum.Word && s.Unreachable == nil {
-		i.Condition, i.Details = sum.Word, sum.Reason(nil)
+	if word, _ := i.Now(); word != sum.Word.String() && s.Unreachable == nil {
+		i.Condition, i.Details = sum.Word.String(), sum.Reason().String()
 	} else if s.Service && s.State == lifecycle.Starting {
-		i.Details = sum.Reason(nil)
+		i.Details = sum.Reason().String()
 	}
 	if s.Failure != nil && explain.Failing(s) {
 		i.Cause = s.Failure.Cause

@@ -138,7 +138,7 @@ func (s story) awaitOutput(path, pattern string) {
 
 func (s story) awaitText(text string) {
 	s.t.Helper()
-	s.Events.For(s.t, 0, text, func(e feedtest.Event) bool { return strings.Contains(e.Text, text) })
+	s.Events.For(s.t, 0, text, func(e feedtest.Event) bool { return strings.Contains(e.Text.String(), text) })
 }
 
 func (s story) status(path string) manager.Status {

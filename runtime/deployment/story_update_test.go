@@ -419,7 +419,7 @@ func TestProbeAddsMachine(t *testing.T) {
 		}
 		s.Must(os.Remove(flag))
 		s.Events.For(t, grown, "the probe to end the event", func(e feedtest.Event) bool {
-			return e.Machine == "/vm" && strings.HasPrefix(e.Text, "busy-cleared: ")
+			return e.Machine == "/vm" && strings.HasPrefix(e.Text.String(), "busy-cleared: ")
 		})
 		want(t, s.output("/vm/server"), `probe \| file busy: exists is 0, no event$`)
 		app, _ := s.Manager().App(s.Name)

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -383,11 +384,11 @@ func (b *Harness) create(e manager.CreateMachine) {
 	if b.Create != nil && !there {
 		why = b.Create(e.Path)
 	}
-	b.later("target", toManager, manager.MachineCreated{App: e.App, Path: e.Path, Gen: e.Gen, MachineID: fmt.Sprintf("m%d", e.Gen), Error: why})
+	b.later("target", toManager, manager.MachineCreated{App: e.App, Path: e.Path, Gen: e.Gen, MachineID: fmt.Sprintf("m%d", e.Gen), Error: i18n.Raw(why)})
 	if why == "" {
 		configured := manager.MachineConfigured{App: e.App, Path: e.Path, Gen: e.Gen}
 		if b.Setup != nil {
-			configured.Error = b.Setup(e.Path)
+			configured.Error = i18n.Raw(b.Setup(e.Path))
 		}
 		b.later("target", toManager, configured)
 	}
@@ -410,7 +411,7 @@ func (b *Harness) terminate(e manager.TerminateMachine) {
 			delete(listeners, key)
 		}
 	}
-	b.later("target", toManager, manager.MachineTerminated{App: e.App, Path: e.Path, Gen: e.Gen, Error: why})
+	b.later("target", toManager, manager.MachineTerminated{App: e.App, Path: e.Path, Gen: e.Gen, Error: i18n.Raw(why)})
 }
 
 func (b *Harness) route(from string, p fsm.Publish) {

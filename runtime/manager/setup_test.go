@@ -3,6 +3,7 @@ package manager_test
 import (
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -29,7 +30,7 @@ func (d *tester) agentConnects() {
 }
 
 func (d *tester) setupEnds(failure string) {
-	d.step(manager.MachineConfigured{App: "app", Path: dbMachine, Gen: 1, Error: failure})
+	d.step(manager.MachineConfigured{App: "app", Path: dbMachine, Gen: 1, Error: i18n.Raw(failure)})
 }
 
 // restartFromDisk continues with a new manager, from the encoded journal.

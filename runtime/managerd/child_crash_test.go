@@ -316,7 +316,7 @@ func (s *story) play(ctx context.Context) error {
 }
 
 func (s *story) asked(op manager.Op) bool {
-	return slices.ContainsFunc(s.records("operation"), func(r store.Record) bool { return r.Text == operationWords(op) })
+	return slices.ContainsFunc(s.records("operation"), func(r store.Record) bool { return r.Text.String() == operationWords(op) })
 }
 
 // records returns the history, the oldest record first.
@@ -351,7 +351,7 @@ func (s *story) check() {
 		want = append(want, operationWords(c.op))
 	}
 	for _, r := range s.records("operation") {
-		got = append(got, r.Text)
+		got = append(got, r.Text.String())
 	}
 	for len(got) > 1 && got[0] == want[0] && got[1] != want[1] { // the process was killed between the step and its record in the history
 		got = slices.Delete(got, 0, 1)
@@ -371,7 +371,7 @@ func (s *story) check() {
 	}
 	machines := map[string]int{}
 	for _, r := range s.records("machine") {
-		machines[r.Instance+": "+r.Text]++
+		machines[r.Instance+": "+r.Text.String()]++
 	}
 	for _, path := range []string{"/db", "/app", "/vm3"} {
 		for _, words := range []string{"create, generation 1, of target the-target", "end, generation 1"} {
@@ -384,7 +384,7 @@ func (s *story) check() {
 		bad("refused: %s", r.Text)
 	}
 	for _, r := range s.records("result") {
-		if !strings.HasPrefix(r.Text, string(message.Done)) {
+		if !strings.HasPrefix(r.Text.String(), string(message.Done)) {
 			bad("result of %s: %s", r.Instance, r.Text)
 		}
 	}

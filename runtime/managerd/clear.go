@@ -55,7 +55,7 @@ func (m *Manager) clearHost(ctx context.Context, machine manager.Machine, handle
 	}
 	text := i18n.Textf("%s is ended although %s; its host may still have %s",
 		machine.Path, err, strings.Join(paths, ", "))
-	m.log.Warn(text, "app", machine.App)
+	m.log.Warn(text.String(), "app", machine.App)
 	m.feed.Publish(feed.Event{What: feed.Said, App: machine.App, Text: text})
 }
 

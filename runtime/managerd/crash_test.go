@@ -132,7 +132,7 @@ func (w *world) asked(op manager.Op) bool {
 		return false
 	}
 	for _, r := range list {
-		if r.Text == operationWords(op) {
+		if r.Text.String() == operationWords(op) {
 			return true
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/eventloop"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -22,8 +23,8 @@ func TestBulkOperationsAreRefusedOnlyInPart(t *testing.T) {
 
 func TestFailureIsSaidOnce(t *testing.T) {
 	for cause, want := range map[string]string{"it is silent": "it is silent", "lost": "lost; heartbeat: it is silent"} {
-		e := manager.Changed{Cause: cause, Failure: &lifecycle.Failure{Operation: "heartbeat", Message: "it is silent"}}
-		if got := changeWords(e); got != want {
+		e := manager.Changed{Cause: i18n.Raw(cause), Failure: &lifecycle.Failure{Operation: "heartbeat", Message: "it is silent"}}
+		if got := changeWords(e); got.String() != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -439,7 +439,7 @@ func TestConsoleOfASilentMachine(t *testing.T) {
 		m.Properties["fake.image"] = "${secret:image}"
 		b.create(ctx, m)
 		time.Sleep(SilentAfter - time.Second)
-		if seen := b.seen.of(b.key(m)); seen.Activity != AwaitingAgent || seen.Address == "" || reads.Load() != 0 {
+		if seen := b.seen.of(b.key(m)); seen.Activity.String() != AwaitingAgent || seen.Address == "" || reads.Load() != 0 {
 			t.Errorf("before two minutes: %+v, %d reads", seen, reads.Load())
 		}
 		settle()

@@ -125,7 +125,7 @@ func ended(t *testing.T, events *feed.Subscription, want string) {
 			if e.What != feed.Executed {
 				continue
 			}
-			if (e.Cause == "") != (want == "") || !strings.Contains(e.Cause, want) {
+			if (e.Cause == "") != (want == "") || !strings.Contains(e.Cause.String(), want) {
 				t.Fatalf("it ended with %q, want %q", e.Cause, want)
 			}
 			return

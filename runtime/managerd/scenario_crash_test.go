@@ -285,7 +285,7 @@ func TestApplicationsOfOneTemplateAreIndependent(t *testing.T) { // MG-20, MG-30
 	w.reach(t, "twin2", "everything started", allStarted)
 	used := map[string]string{}
 	for _, r := range (&story{Manager: w.Manager}).records("machine") {
-		used[r.App] = r.Text
+		used[r.App] = r.Text.String()
 	}
 	if !strings.HasSuffix(used["twin1"], " other") || strings.HasSuffix(used["twin2"], " other") {
 		t.Errorf("MG-45: machines %v", used)

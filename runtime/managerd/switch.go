@@ -152,7 +152,7 @@ func (m *Manager) prove(ctx context.Context, to Other) error {
 }
 
 func (m *Manager) say(text i18n.Text) {
-	m.log.Info(text)
+	m.log.Info(text.String())
 	m.feed.Publish(feed.Event{What: feed.Said, Text: text})
 }
 

@@ -417,5 +417,5 @@ func (w *world) reach(t testing.TB, app, what string, holds func(App) bool) {
 // said waits for a notice of the manager.
 func (w *world) said(t testing.TB, from wait.Revision, text string) {
 	t.Helper()
-	w.events.For(t, from, text, func(e feedtest.Event) bool { return e.What == feed.Said && strings.Contains(e.Text, text) })
+	w.events.For(t, from, text, func(e feedtest.Event) bool { return e.What == feed.Said && strings.Contains(e.Text.String(), text) })
 }

@@ -54,7 +54,7 @@ func (p presenter) rows(app api.App) []api.InstanceRow {
 
 func (p presenter) row(present *explain.Present, s manager.Status) api.InstanceRow {
 	sum := present.Summary(s)
-	row := api.InstanceRow{Path: s.Path, Component: s.Component, State: p.badge(toneOf(s), sum.Word), Since: s.Since}
+	row := api.InstanceRow{Path: s.Path, Component: s.Component, State: p.badge(toneOf(s), sum.Word.String()), Since: s.Since}
 	if s.Unknown {
 		row.Since = time.Time{}
 	} else if s.Unreachable != nil {
@@ -68,7 +68,7 @@ func (p presenter) row(present *explain.Present, s manager.Status) api.InstanceR
 		tags = append(tags, p.Say("surge"))
 	}
 	row.Tag = strings.Join(tags, ", ")
-	details := slices.DeleteFunc([]string{s.Address, row.Tag, sum.Reason(p.Say)}, func(d string) bool { return d == "" })
+	details := slices.DeleteFunc([]string{s.Address, row.Tag, p.Say(sum.Reason().String())}, func(d string) bool { return d == "" })
 	row.Details = sanitize.Plain(strings.Join(details, " · "))
 	return row
 }
@@ -189,10 +189,10 @@ func (p presenter) instanceActs(s manager.Status) []api.Act {
 		undeploy = manager.UndeployAll{Path: s.Path}
 	}
 	return []api.Act{
-		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State)),
-		p.operationAct("Stop", request(lifecycle.DeployedStopped), stops, unstoppable),
-		p.operationAct("Restart", manager.Restart{Path: s.Path}, restarts, unstoppable),
-		p.operationAct("Undeploy", undeploy, deletes, explain.NotDeployed(s.State)),
+		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State).String()),
+		p.operationAct("Stop", request(lifecycle.DeployedStopped), stops, unstoppable.String()),
+		p.operationAct("Restart", manager.Restart{Path: s.Path}, restarts, unstoppable.String()),
+		p.operationAct("Undeploy", undeploy, deletes, explain.NotDeployed(s.State).String()),
 		p.operationAct("Deploy and start all below", manager.DeployAndStart{Path: s.Path}, "", ""),
 	}
 }

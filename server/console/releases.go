@@ -46,7 +46,7 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	card := api.Card{
 		Title: p.Say(fmt.Sprintf("Rollout %d", r.ID)), Badges: []api.Badge{p.rolloutBadge(r)},
 		Shares: []api.Share{{Tone: api.ToneOK, Count: done}, {Tone: api.ToneOff, Count: all - done}},
-		Lines:  p.sayAll(strings.TrimPrefix(r.Reason, r.Stage+": "), explain.NotForRollout(r, manager.AbortRollout{})),
+		Lines:  p.sayAll(strings.TrimPrefix(r.Reason, r.Stage+": "), explain.NotForRollout(r, manager.AbortRollout{}).String()),
 		Facts:  known(p.fact("Progress", fmt.Sprintf("%d/%d", done, all)), p.timeFact("Since", r.Began)),
 	}
 	if r.Release > 0 {
@@ -65,7 +65,7 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 		card.Stages = append(card.Stages, b)
 	}
 	control := func(title string, op manager.Op, warning string) api.Act {
-		return p.operationAct(title, op, warning, explain.NotForRollout(r, op))
+		return p.operationAct(title, op, warning, explain.NotForRollout(r, op).String())
 	}
 	card.Acts = []api.Act{
 		control("Promote", manager.PromoteRollout{}, promotes),

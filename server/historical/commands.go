@@ -78,7 +78,7 @@ func execute(c *call, a application) error {
 		case len(last) == 0 || last[0].Run.Origin == manager.FromCommand: // those that it executes have the same id
 			return err
 		case last[0].Run.Failed:
-			return commandFailed.wrap(errors.New(last[0].Text))
+			return commandFailed.wrap(errors.New(last[0].Text.String()))
 		}
 		return done
 	})

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -32,7 +33,7 @@ func checkManager(c *call) error {
 	if err = cmp.Or(err, c.checkBroker()); err != nil {
 		return err
 	}
-	c.manager().Feed().Publish(feed.Event{What: feed.Said, Op: echoOperation, Text: text})
+	c.manager().Feed().Publish(feed.Event{What: feed.Said, Op: echoOperation, Text: i18n.Pending(text)})
 	return replyText(c, "the manager is connected to its broker; the echo comes as a notification")
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -105,7 +106,7 @@ func TestSlowClient(t *testing.T) { // RA-72
 		const burst = 1500 // more than a subscription holds
 		slow, others := s.listen(), []*websocket.Conn{s.listen(), s.listen()}
 		for n := range burst {
-			s.Feed().Publish(feed.Event{What: feed.Said, Op: "echo", Text: fmt.Sprint(n)})
+			s.Feed().Publish(feed.Event{What: feed.Said, Op: "echo", Text: i18n.Raw(fmt.Sprint(n))})
 		}
 		ctx, cancel := context.WithTimeout(s.t.Context(), time.Second)
 		defer cancel()

@@ -82,7 +82,7 @@ func (p *play) take(e feed.Event) error {
 	switch {
 	case e.Path == "":
 	case e.What == feed.Finished:
-		if counts && e.Cause == string(message.Rejected) {
+		if counts && e.Outcome() == message.Rejected {
 			p.refused++
 		}
 	default:

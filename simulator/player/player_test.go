@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -41,7 +42,9 @@ func (a *actor) Do(_ context.Context, op manager.Op) error {
 	case !is || r.Path != a.st.Path:
 		return errors.New("nobody knows it")
 	case r.State == lifecycle.NotDeployed: // an agent refuses, later
-		time.AfterFunc(time.Second, func() { a.feed.Publish(feed.Event{What: feed.Finished, Path: r.Path, Cause: string(message.Rejected)}) })
+		time.AfterFunc(time.Second, func() {
+			a.feed.Publish(feed.Event{What: feed.Finished, Path: r.Path, Cause: i18n.Raw(string(message.Rejected))})
+		})
 	default:
 		a.become(lifecycle.Starting)
 		time.AfterFunc(20*time.Second, func() { a.become(r.State) })

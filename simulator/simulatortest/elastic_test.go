@@ -100,7 +100,7 @@ func reaction(t *testing.T, s *fixture.Deployment, from wait.Revision, last stri
 	s.Events.For(t, from, strconv.Quote(last), func(e feedtest.Event) bool {
 		switch {
 		case e.What == feed.Ruled, e.What == feed.Executed:
-			lines = append(lines, e.Text)
+			lines = append(lines, e.Text.String())
 		case e.Path == "":
 		case e.What == feed.Deleted:
 			lines = append(lines, e.Path+" ")

@@ -72,20 +72,20 @@ func plain(text string) string { return growing.ReplaceAllString(text, "") }
 
 // EntryOf converts an event to an entry of the timeline and of traces, which have none for some events.
 func EntryOf(e feed.Event) (trace.Entry, bool) {
-	entry := trace.Entry{Kind: trace.State, Path: e.Path, From: e.From.String(), To: e.To.String(), Text: e.Cause}
+	entry := trace.Entry{Kind: trace.State, Path: e.Path, From: e.From.String(), To: e.To.String(), Text: e.Cause.String()}
 	switch {
 	case e.Path == "":
-		if text, broken := strings.CutPrefix(e.Text, "fault: "); broken {
+		if text, broken := strings.CutPrefix(e.Text.String(), "fault: "); broken {
 			return trace.Entry{Kind: trace.Fault, Text: text}, true
 		}
 		if e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Aborted {
 			var run trace.Run
 			run.Command, run.Origin = e.Run()
-			return trace.Entry{Kind: trace.Operation, Text: e.Text, Problem: e.Cause != "", Run: run}, true
+			return trace.Entry{Kind: trace.Operation, Text: e.Text.String(), Problem: e.Cause != "", Run: run}, true
 		}
-		return trace.Entry{Kind: trace.Note, Text: e.Text, Problem: e.What == feed.Alarm}, e.What == feed.Alarm || e.What == feed.Said && e.Machine == ""
+		return trace.Entry{Kind: trace.Note, Text: e.Text.String(), Problem: e.What == feed.Alarm}, e.What == feed.Alarm || e.What == feed.Said && e.Machine == ""
 	case e.What == feed.Finished:
-		return trace.Entry{Kind: trace.Operation, Path: e.Path, Text: "refused: " + e.Text, Problem: true}, e.Cause == string(message.Rejected)
+		return trace.Entry{Kind: trace.Operation, Path: e.Path, Text: "refused: " + e.Text.String(), Problem: true}, e.Outcome() == message.Rejected
 	case e.What == feed.Created:
 		entry.From = ""
 		return entry, true
@@ -164,13 +164,13 @@ func (r *Run) take(u api.Update) {
 	case api.HistoryUpdate:
 		r.prepend(earlierEntries(u.History, r.status.Name))
 		if u.Text != "" {
-			r.note(trace.Entry{Kind: trace.Note, Text: "earlier events cannot be read: " + u.Text, Problem: true})
+			r.note(trace.Entry{Kind: trace.Note, Text: "earlier events cannot be read: " + u.Text.String(), Problem: true})
 		}
 	case api.OutputUpdate:
 		if u.Line != nil {
 			r.print(outputLine(*u.Line))
 		} else {
-			r.note(trace.Entry{Kind: trace.Note, Text: "the output of recipes cannot be followed: " + u.Text, Problem: true})
+			r.note(trace.Entry{Kind: trace.Note, Text: "the output of recipes cannot be followed: " + u.Text.String(), Problem: true})
 		}
 	case api.AgentUpdate:
 		for _, l := range u.Agent {
@@ -182,7 +182,7 @@ func (r *Run) take(u api.Update) {
 		r.facts = u.Machines
 		r.notify()
 	case feed.Progress:
-		r.report(u.Text)
+		r.report(u.Text.String())
 	default:
 		if entry, shown := EntryOf(r.withoutKnownFailure(u.Event)); shown {
 			r.note(entry)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -13,7 +14,7 @@ func TestEarlierEntries(t *testing.T) {
 	began := time.Date(2026, 1, 1, 9, 0, 0, 0, time.UTC)
 	change := func(after time.Duration, from, to, text string, failed bool) api.Record {
 		return api.Record{
-			At: began.Add(after), Kind: "change", App: "shop", Instance: "/vm", From: from, To: to, Text: text, Failed: failed,
+			At: began.Add(after), Kind: "change", App: "shop", Instance: "/vm", From: from, To: to, Text: i18n.Raw(text), Failed: failed,
 		}
 	}
 	got, first := earlierEntries([]api.Record{

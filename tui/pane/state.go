@@ -39,7 +39,7 @@ func LookOf(t *theme.Theme, s lifecycle.State) Look {
 // LookAt returns the look of an instance. If its machine is unreachable, the last known state is not shown.
 func LookAt(t *theme.Theme, s manager.Status) Look {
 	look, g := LookOf(t, s.State), t.Glyphs()
-	look.Word = t.Say(explain.Word(s))
+	look.Word = t.Say(explain.Word(s).String())
 	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
 		look.Glyph, look.Role = g.Unsure, theme.StateUnresolved
@@ -59,7 +59,7 @@ func LookAt(t *theme.Theme, s manager.Status) Look {
 
 // Reason returns why an instance is in its state now, in the language of a theme; "" if there is nothing to say.
 func Reason(t *theme.Theme, p *explain.Present, s manager.Status) string {
-	return sanitize.Plain(p.Summary(s).Reason(t.Say))
+	return sanitize.Plain(t.Say(p.Summary(s).Reason().String()))
 }
 
 // Works reports whether an instance is started and reachable, and has not failed.

@@ -29,11 +29,11 @@ func (t Target) Actions(id string) []Action {
 	}
 	return []Action{
 		wish("why", "w", "Explain its state", "", Explain{Path: t.Path}),
-		wish("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
-		wish("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
+		wish("start", "s", "Start", explain.NotStartable(s.State).String(), request(lifecycle.DeployedStarted)),
+		wish("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine).String(), request(lifecycle.DeployedStopped)),
 		wish("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
-		wish("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
-		wish("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
+		wish("undeploy", "u", "Undeploy", explain.NotDeployed(s.State).String(), undeploy),
+		wish("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine).String(),
 			Operate{Op: manager.Restart{Path: t.Path}}),
 		wish("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
 		wish("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),

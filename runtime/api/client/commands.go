@@ -60,7 +60,7 @@ func (c *Client) RunCommand(ctx context.Context, op operation.RunCommand) (run C
 	all, err := List(ctx, c, api.GetHistory, api.HistoryQuery{})
 	for r := range slices.Values(all) {
 		if r.Operation == run.ID && (r.Kind == instructionKind || r.Kind == commandKind) {
-			run.Lines = append(run.Lines, r.Text)
+			run.Lines = append(run.Lines, r.Text.String())
 		}
 	}
 	if err == nil && failed {

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -75,7 +76,7 @@ func TestWhoComesBackGetsWhatWasMissed(t *testing.T) { // MG-73
 	f := New(100, 5)
 	defer f.Close()
 	for i := range 8 {
-		f.Publish(Event{What: Said, Text: fmt.Sprint(i)}) // 101 to 108; 104 to 108 are kept
+		f.Publish(Event{What: Said, Text: i18n.Raw(fmt.Sprint(i))}) // 101 to 108; 104 to 108 are kept
 	}
 	for _, c := range []struct {
 		since, from uint64

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -36,7 +37,7 @@ func (s Source) SendFirst(q api.EventQuery, send func(api.Update) error) error {
 	if q.History > 0 {
 		u := api.Update{Event: header(api.HistoryUpdate, s.First.Revision), History: s.History}
 		if s.HistoryErr != nil {
-			u.Text = s.HistoryErr.Error()
+			u.Text = i18n.FromError(s.HistoryErr)
 		}
 		if err := send(u); err != nil {
 			return err
@@ -153,7 +154,7 @@ func (s *stream) followOutput(ctx context.Context) {
 		return s.sendOther(api.OutputUpdate, api.Update{Line: &l})
 	})
 	if err != nil && ctx.Err() == nil {
-		_ = s.sendOther(api.OutputUpdate, api.Update{Event: feed.Event{Text: err.Error()}})
+		_ = s.sendOther(api.OutputUpdate, api.Update{Event: feed.Event{Text: i18n.FromError(err)}})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -27,7 +28,7 @@ func kept(t *testing.T) []byte {
 	for range 3 {
 		steps := events(20)
 		for i := range steps {
-			steps[i].History = []Record{{At: noon, Kind: "change", App: "one", Instance: "/vm", Text: string(bytes.Repeat([]byte("started "), 20))}}
+			steps[i].History = []Record{{At: noon, Kind: "change", App: "one", Instance: "/vm", Text: i18n.Raw(string(bytes.Repeat([]byte("started "), 20)))}}
 		}
 		if err := s.Append(steps); err != nil {
 			t.Fatal(err)

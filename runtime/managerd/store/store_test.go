@@ -248,7 +248,7 @@ func TestHistory(t *testing.T) {
 	if next := ask(Query{Limit: 7, Before: page[6].Seq}); len(next) != 7 || next[0].Seq != page[6].Seq-1 {
 		t.Errorf("the next page is %+v", next)
 	}
-	if got := ask(Query{Kind: "plan"}); len(got) != 1 || got[0].Text != "nothing to do" {
+	if got := ask(Query{Kind: "plan"}); len(got) != 1 || got[0].Text.String() != "nothing to do" {
 		t.Errorf("plans: %+v", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -121,7 +122,7 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 func begin(v agent.View) agent.ServiceChanged {
 	text, exits := strings.CutPrefix(v.Policy.Run, "exit ")
 	if code, err := strconv.Atoi(text); exits && err == nil {
-		return agent.ServiceChanged{Path: v.Path, State: agent.ServiceExited, ExitCode: code, Error: v.Policy.Run}
+		return agent.ServiceChanged{Path: v.Path, State: agent.ServiceExited, ExitCode: code, Error: i18n.Pending(v.Policy.Run)}
 	}
 	return agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady}
 }

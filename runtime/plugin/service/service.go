@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -135,7 +136,7 @@ func (v *service) awaitReady(ctx context.Context) plugin.Result {
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return plugin.Result{ExitCode: v.state.ExitCode, Error: v.state.Error, Cause: v.state.Cause}
+	return plugin.Result{ExitCode: v.state.ExitCode, Error: v.state.Error.String(), Cause: v.state.Cause}
 }
 
 // begin starts the goroutine that checks the service and notices its end.
@@ -256,7 +257,7 @@ func (v *service) unready(err error) agent.ServiceChanged {
 		r.Error, r.Cause.Output = err.Error(), v.tail.recent().Last()
 	}
 	return agent.ServiceChanged{
-		Path: v.path, State: agent.ServiceUnready, Error: process.Mask(r.Error, want.call.Secrets),
+		Path: v.path, State: agent.ServiceUnready, Error: i18n.Pending(process.Mask(r.Error, want.call.Secrets)),
 		Cause: want.locate(at(r, want.call, "ready")).Cause,
 	}
 }

@@ -231,7 +231,7 @@ func TestReadyFollowsTheSocket(t *testing.T) {
 	m.run(lifecycle.Start)
 	m.next(agent.ServiceReady)
 	m.must(os.WriteFile(pipe, nil, 0))
-	if c := m.next(agent.ServiceUnready); !strings.HasSuffix(c.Error, ": connection refused") {
+	if c := m.next(agent.ServiceUnready); !strings.HasSuffix(c.Error.String(), ": connection refused") {
 		t.Error(c.Error)
 	}
 }
@@ -243,7 +243,7 @@ func TestFailedCheckTellsItsLastLine(t *testing.T) {
 	m.next(agent.ServiceReady)
 	m.write("failing", "#!/bin/sh\necho first; echo status 500 for s3cret; exit 3\n")
 	m.must(os.Rename(filepath.Join(m.call.Dir, "failing"), filepath.Join(m.call.Dir, "check")))
-	if c := m.next(agent.ServiceUnready); c.Error != "./check: exit 3: status 500 for ********" {
+	if c := m.next(agent.ServiceUnready); c.Error.String() != "./check: exit 3: status 500 for ********" {
 		t.Error(c.Error)
 	}
 }
@@ -253,7 +253,7 @@ func TestRecipeLimitsItsCheck(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "sleep 600", Ready: check},
 		map[string]string{"recipe.properties": "timeout.ready = 20ms\ntimeout.start = 10ms\n"})
 	m.run(lifecycle.Start)
-	if c := m.next(agent.ServiceUnready); !strings.HasSuffix(c.Error, "no answer within 20ms") {
+	if c := m.next(agent.ServiceUnready); !strings.HasSuffix(c.Error.String(), "no answer within 20ms") {
 		t.Error(c.Error)
 	}
 }
@@ -262,7 +262,7 @@ func TestForeignPortIsNotReady(t *testing.T) {
 	m := newMachine(t, model.Policy{Run: "sleep 999"}, map[string]string{"recipe.properties": "timeout.start = 1s"})
 	m.listen()
 	m.run(lifecycle.Start)
-	if c := m.next(agent.ServiceUnready); !strings.HasSuffix(c.Error, "another process listens on it") {
+	if c := m.next(agent.ServiceUnready); !strings.HasSuffix(c.Error.String(), "another process listens on it") {
 		t.Error(c.Error)
 	}
 }
@@ -389,7 +389,7 @@ func TestChangedImportDoesNotWaitForReadiness(t *testing.T) {
 			m.imports("10.0.0.1")
 			m.call.Change = &agent.Change{Prefix: "Worker"}
 			m.run(lifecycle.Update)
-			if c := m.next(agent.ServiceUnready); c.Error != "GET /: status 404" {
+			if c := m.next(agent.ServiceUnready); c.Error.String() != "GET /: status 404" {
 				t.Errorf("got %+v", c)
 			}
 			m.write("files/page", "up again")

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -361,6 +362,6 @@ func limit(dir string, op lifecycle.Operation, otherwise time.Duration) time.Dur
 // exit returns the event for a service that has ended.
 func exit(path string, r plugin.Result) agent.ServiceChanged {
 	return agent.ServiceChanged{
-		Path: path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: r.Error, Cause: r.Cause,
+		Path: path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: i18n.Pending(r.Error), Cause: r.Cause,
 	}
 }

@@ -3,6 +3,7 @@ package recorded
 import (
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
@@ -21,7 +22,7 @@ func TestEarlierOperationsHaveTheWordsOfLiveOnes(t *testing.T) {
 		"rename /vm to box":                  "rename /vm as box",
 		"execute grow":                       "execute grow",
 	} {
-		e, shown := Entry(api.Record{Kind: "operation", Text: recorded})
+		e, shown := Entry(api.Record{Kind: "operation", Text: i18n.Raw(recorded)})
 		if !shown || e.Text != want || locale.In(diag.French, e.Words) == e.Text {
 			t.Errorf("%q is %q, in French %q; want %q", recorded, e.Text, locale.In(diag.French, e.Words), want)
 		}

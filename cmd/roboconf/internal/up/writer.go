@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/present/locale"
@@ -187,12 +188,12 @@ func (w *writer) event(e feed.Event) {
 	at := w.s.Styles().Paint(theme.Muted, e.Time.Local().Format("15:04:05.000"))
 	switch {
 	case e.What == feed.Progress:
-		w.say(e.Text)
+		w.say(e.Text.String())
 	case e.What == feed.Said && e.Machine != "" && e.Op == "":
 		w.probe(at, e)
 	case e.Path == "" && (e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
-		w.say(at + " " + w.of.Complete(e.Text))
-	case e.Path == "" || e.What == feed.Created || e.What == feed.Finished && e.Cause != "rejected":
+		w.say(at + " " + w.of.Complete(e.Text.String()))
+	case e.Path == "" || e.What == feed.Created || e.What == feed.Finished && e.Outcome() != message.Rejected:
 	case e.What == feed.Deleted:
 		w.print("%s %s is removed", at, e.Path)
 	case e.What == feed.Finished:
@@ -204,11 +205,11 @@ func (w *writer) event(e feed.Event) {
 
 // probe prints the event of a probe when it begins. Probes raise it again at each check.
 func (w *writer) probe(at string, e feed.Event) {
-	name, _, _ := strings.Cut(e.Text, ": ")
+	name := e.Probe()
 	key := e.App + e.Machine + " " + name
 	last := w.raised[key]
 	if w.raised[key] = e.Time; e.Time.Sub(last) > time.Minute {
-		w.say(at + " " + e.Machine + " " + e.Text)
+		w.say(at + " " + e.Machine + " " + e.Text.String())
 	}
 }
 
@@ -218,7 +219,7 @@ func (w *writer) change(at string, e feed.Event) {
 	fresh := e.Failure != nil && !w.told[e.Path].at.Equal(e.Failure.Time)
 	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
 		if e.Why == message.WhyRestarting {
-			w.say(at + " " + e.Path + " " + e.Cause)
+			w.say(at + " " + e.Path + " " + e.Cause.String())
 		}
 		return
 	}
@@ -227,7 +228,7 @@ func (w *writer) change(at string, e feed.Event) {
 			return
 		}
 		if fresh, e.Cause = false, "for the same reason"; first != e.Path {
-			e.Cause += " as " + first
+			e.Cause = i18n.Textf("for the same reason as %s", first)
 		}
 	}
 	to := w.s.Styles().Paint(display.StateRole(e.To), e.To.Word())
@@ -239,9 +240,9 @@ func (w *writer) change(at string, e feed.Event) {
 		text = fmt.Sprintf("%s %s is still %s  %s", at, e.Path, to, e.Cause)
 	}
 	if fresh {
-		told := e.Failure.Message == e.Cause ||
-			display.NamesCause(e.Cause, e.Failure.Cause) && strings.Contains(e.Cause, e.Failure.Message)
-		if why := failureOf(e.Failure); !told && why != " ("+e.Cause+")" {
+		told := e.Failure.Message == e.Cause.String() ||
+			display.NamesCause(e.Cause.String(), e.Failure.Cause) && strings.Contains(e.Cause.String(), e.Failure.Message)
+		if why := failureOf(e.Failure); !told && why != " ("+e.Cause.String()+")" {
 			text += why
 		}
 		printed := ""

@@ -103,10 +103,10 @@ func TestAlarmIsShown(t *testing.T) {
 	e := feed.Event{What: feed.Alarm, App: "Shop", Text: "alarm: nothing is repaired"}
 	var out strings.Builder
 	(&writer{s: cli.Streams{Out: &out, Err: &out}}).event(e)
-	if !strings.Contains(out.String(), e.Text) {
+	if !strings.Contains(out.String(), e.Text.String()) {
 		t.Errorf("up prints %q", out.String())
 	}
-	if entry, shown := lab.EntryOf(e); !shown || !entry.Problem || entry.Text != e.Text {
+	if entry, shown := lab.EntryOf(e); !shown || !entry.Problem || entry.Text != e.Text.String() {
 		t.Errorf("the timeline gets %+v, %v", entry, shown)
 	}
 }

@@ -22,7 +22,7 @@ func (e Event) String() string {
 	if e.From != e.To {
 		words = append(words, e.From.String(), "->", e.To.String())
 	}
-	words = append(words, e.Cause, e.Text)
+	words = append(words, e.Cause.String(), e.Text.String())
 	if e.Failure != nil {
 		words = append(words, "("+e.Failure.String()+")")
 	}
