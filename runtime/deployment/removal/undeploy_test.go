@@ -1,7 +1,12 @@
 package removal
 
 import (
+	"context"
+	"io"
+	"slices"
+	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
@@ -47,5 +52,84 @@ func TestUndeploymentWaitsForChildren(t *testing.T) {
 		if got := undeployPending(api.App{}, []string{"/vm/tomcat"}, st); got != c.pending {
 			t.Errorf("%s is %s: pending is %v", c.path, c.state, got)
 		}
+	}
+}
+
+// fakeManager has one started instance on one machine. The stop recipe hangs on request.
+type fakeManager struct {
+	machine, server lifecycle.State
+	hangs           bool
+	calls           []string
+}
+
+func (m *fakeManager) App(string) (api.App, bool) {
+	all := []manager.Status{{Path: "/vm", Machine: true, State: m.machine}, {Path: "/vm/db", State: m.server}}
+	return api.App{Statuses: all}, true
+}
+
+func (m *fakeManager) Wait(ctx context.Context, name string, holds func(api.App) bool) error {
+	if app, _ := m.App(name); !holds(app) {
+		<-ctx.Done()
+	}
+	return ctx.Err()
+}
+
+func (m *fakeManager) Do(_ context.Context, _ string, op manager.Op) (string, error) {
+	switch op := op.(type) {
+	case manager.Cancel:
+		m.calls = append(m.calls, "cancel "+op.ID)
+	case manager.UndeployAll:
+		m.calls, m.server = append(m.calls, "undeploy"), lifecycle.NotDeployed
+		if m.hangs {
+			m.server = lifecycle.Stopping
+		}
+	}
+	return "", nil
+}
+
+func (m *fakeManager) Shutdown(context.Context, string) error {
+	m.calls, m.machine, m.server = append(m.calls, "shutdown"), lifecycle.NotDeployed, lifecycle.NotDeployed
+	return nil
+}
+
+func (*fakeManager) Abandon(string) {}
+
+func (m *fakeManager) Delete(context.Context, string) error {
+	m.calls = append(m.calls, "delete")
+	return nil
+}
+
+func noOutput() (<-chan api.LogLine, func()) {
+	lines := make(chan api.LogLine)
+	return lines, func() { close(lines) }
+}
+
+func TestOrderOfAnUndeployment(t *testing.T) {
+	connected := func(context.Context) error { return nil }
+	for name, c := range map[string]struct {
+		connect func(context.Context) error
+		hangs   bool
+		calls   string
+	}{
+		"recipes":        {connected, false, "cancel 7, undeploy, shutdown, delete"},
+		"simulated":      {nil, false, "shutdown, delete"},
+		"a recipe hangs": {connected, true, "cancel 7, undeploy"},
+		"no broker":      {func(context.Context) error { return io.EOF }, false, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := &fakeManager{machine: lifecycle.DeployedStarted, server: lifecycle.DeployedStarted, hangs: c.hangs}
+			unclean := false
+			u := Undeployment{Manager: m, State: NewState(), Connect: c.connect, Output: noOutput}
+			u.Progress = func(r api.Report) {
+				if r.Unclean != "" {
+					unclean = true
+				}
+			}
+			u.State.AddOperation("7")
+			done := u.Run(t.Context())
+			if strings.Join(m.calls, ", ") != c.calls || done != slices.Contains(m.calls, "delete") || unclean != c.hangs {
+				t.Errorf("%s: %q; done: %v, unclean: %v", name, m.calls, done, unclean)
+			}
+		})
 	}
 }
