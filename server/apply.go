@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -88,7 +87,7 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		err := checkApproval(ctx, p, q.Approval)
 		if errors.Is(err, api.ErrOtherPlan) { // earlier clients need these values, so the status stays 200
 			send(api.ApplyPart{Plan: &p})
-			send(api.ApplyPart{Other: i18n.Pending(strings.TrimSuffix(err.Error(), ": "+api.ErrOtherPlan.Error()))})
+			send(api.ApplyPart{Other: otherPlan(p, q.Approval)})
 		}
 		if err == nil && len(q.Trust) > 0 {
 			err = d.Trust(c, q.Trust)
@@ -114,6 +113,15 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		return nil
 	}
 	return d.report(ctx, release, q.Started || q.OrBack, send)
+}
+
+// otherPlan says which digest of an approval is not that of a plan.
+func otherPlan(p api.Plan, a api.Approval) i18n.Text {
+	wrong := a.Digest
+	if p.Is(wrong) == nil {
+		wrong = a.Shown
+	}
+	return i18n.Textf("apply the plan %s: the plan is %s now", wrong, p.Digest)
 }
 
 // rollout follows the rollout of a release. Nothing depends on its client.

@@ -67,7 +67,7 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 		return i18n.Errorf("the backup is restored, but %v: %w", f.NotRunning(), err)
 	}
 	if err := g.applyListen(ctx, f, progress); err != nil {
-		progress(i18n.Pending(err.Error()))
+		progress(i18n.FromError(err))
 	}
 	return reportTakeover(ctx, f.Manager(), began, progress)
 }

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -43,7 +42,11 @@ func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress
 	if err != nil {
 		return i18n.Errorf("use manager.listen of %s: %w", f.Environment, err)
 	}
-	progress(i18n.Textf("the manager listens on %s", cmp.Or(l.Address, "no port any more")))
+	if l.Address == "" {
+		progress("the manager listens on no port any more")
+	} else {
+		progress(i18n.Textf("the manager listens on %s", l.Address))
+	}
 	if l.Fingerprint != "" {
 		progress(i18n.Textf("its certificate has the fingerprint %s", l.Fingerprint))
 	}

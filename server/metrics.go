@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -30,17 +31,19 @@ const healthTimeout = 3 * time.Second
 func (d managed) health(ctx context.Context, _ api.None) (api.Health, error) {
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
-	part := ""
-	if err := d.Manager().Sync(ctx); err != nil {
-		part = "event loop"
-	} else if _, err := d.Manager().StoreSize(); err != nil {
-		part = "store"
-	} else if !brokerWorks(d.Manager().Bus().State()) {
-		part = "broker"
-	} else {
-		return api.Health{Healthy: true}, nil
+	unhealthy := func(part string, text i18n.Text) (api.Health, error) {
+		return api.Health{}, api.ErrUnhealthy.With("part", part).Errorf(text)
 	}
-	return api.Health{}, api.ErrUnhealthy.With("part", part).Errorf("the %s of the manager does not work", part)
+	if err := d.Manager().Sync(ctx); err != nil {
+		return unhealthy("event loop", "the event loop of the manager does not work")
+	}
+	if _, err := d.Manager().StoreSize(); err != nil {
+		return unhealthy("store", "the store of the manager does not work")
+	}
+	if !brokerWorks(d.Manager().Bus().State()) {
+		return unhealthy("broker", "the broker of the manager does not work")
+	}
+	return api.Health{Healthy: true}, nil
 }
 
 func brokerWorks(s bus.State) bool { return s.Status == bus.Ready && s.Blocked == "" }

@@ -50,7 +50,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		component string
 		protocol  int
 	}
-	needs := map[key]string{}
+	needs := map[key]i18n.Text{}
 	language, readers := newLanguage(c.from.App), automation.ValueReaders(c.from.App.Scripts)
 	var undrained []string
 	for path, i := range model.Walk(c.from.App.Instances) {
@@ -72,7 +72,7 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 			need = cmp.Or(need, language[path])
 		}
 		if name := readers[i.Component]; name != "" && machine.Protocol < 4 {
-			need = cmp.Or(need, "the reporting of values for rule "+name)
+			need = cmp.Or(need, i18n.Textf("the reporting of values for rule %s", name))
 		}
 		skipsDrain := restarted[path] && machine.Protocol == 0 && at != path
 		if need == "" && at != path && canUpgrade && machine.State == lifecycle.DeployedStarted {
@@ -81,7 +81,8 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 		switch decided[at] = need != ""; {
 		case need != "" && canUpgrade:
 			c.oldAgents = append(c.oldAgents, at)
-			c.Notes = append(c.Notes, planline.Preparationf("upgrade the agent of %s first, which stops nothing: %s needs %s", at, path, need))
+			c.Notes = append(c.Notes, planline.Preparationf("upgrade the agent of %s first, which stops nothing: %s needs %s",
+				at, path, need))
 		case need != "":
 			c.Blockers = append(c.Blockers, i18n.Textf("%s needs %s, which the agent of %s does not know, because it is of an earlier "+
 				"release; undeploy %[3]s first, then this plan creates it with a new agent", path, need, at))
@@ -96,10 +97,10 @@ func checkAgents(c *Plan, app api.App, canUpgrade bool) {
 }
 
 // optionalFeature returns what a component runs better with, but also without; "" for nothing.
-func optionalFeature(g *model.Graph, component string, skipsDrain bool) string {
+func optionalFeature(g *model.Graph, component string, skipsDrain bool) i18n.Text {
 	switch p, imports := g.Policy(component), len(g.Imports(g.Component(component))) > 0; {
 	case skipsDrain:
-		return "draining"
+		return "[[feature]]draining"
 	case p.Job:
 		return "stored jobs"
 	case p.Service() && p.Reload == "" && imports:
@@ -109,7 +110,7 @@ func optionalFeature(g *model.Graph, component string, skipsDrain bool) string {
 }
 
 // stageFeature returns what the stages of a plan may ask of the agents of a component; "" for nothing.
-func stageFeature(c *Plan, component string, protocol int) string {
+func stageFeature(c *Plan, component string, protocol int) i18n.Text {
 	app := c.from.App
 	has := func(k plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return s.Kind == k })
@@ -125,8 +126,8 @@ func stageFeature(c *Plan, component string, protocol int) string {
 }
 
 // newLanguage returns, by path, what instances use of the language that agents of an earlier release lack.
-func newLanguage(app *model.Application) map[string]string {
-	g, needs, restricted := app.Graph, map[string]string{}, map[string]bool{}
+func newLanguage(app *model.Application) map[string]i18n.Text {
+	g, needs, restricted := app.Graph, map[string]i18n.Text{}, map[string]bool{}
 	sameValue := func(x, y model.Variable) bool { return x.Value == y.Value }
 	secrets := model.SecretUses(g, app.Instances)
 	for path, i := range model.Walk(app.Instances) {
@@ -147,14 +148,14 @@ func newLanguage(app *model.Application) map[string]string {
 	}
 	for _, l := range bind.Links(app) {
 		if restricted[l.To] && needs[l.From] == "" {
-			needs[l.From] = "the property for of " + l.To
+			needs[l.From] = i18n.Textf("the property for of %s", l.To)
 		}
 	}
 	return needs
 }
 
 // newFeature returns what the recipe of a component uses that agents with an earlier protocol lack; "" for nothing.
-func newFeature(t *template.Template, component string, protocol int) string {
+func newFeature(t *template.Template, component string, protocol int) i18n.Text {
 	g, r := t.App.Graph, recipeOf(t, component)
 	installer := strings.ToLower(g.Installer(g.Component(component)))
 	isInstaller := func(f message.File) bool { return f.Name == model.InstallerFile(installer) }
@@ -164,7 +165,7 @@ func newFeature(t *template.Template, component string, protocol int) string {
 	case protocol > 1:
 		return ""
 	case !slices.Contains(model.BuiltinInstallers(), installer) && slices.ContainsFunc(r.Files, isInstaller):
-		return "the external installer " + installer
+		return i18n.Textf("the external installer %s", installer)
 	case protocol > 0:
 		return ""
 	case p.Service():
@@ -181,7 +182,7 @@ func newFeature(t *template.Template, component string, protocol int) string {
 		text, _ := os.ReadFile(filepath.Join(t.Dir, filepath.FromSlash(r.Sources[n]))) // the template was just read
 		for _, name := range [...]string{"ROBOCONF_DATA_DIR", "ROBOCONF_CONFIG_DIR"} {
 			if bytes.Contains(text, []byte(name)) {
-				return "$" + name
+				return i18n.Raw("$" + name)
 			}
 		}
 	}

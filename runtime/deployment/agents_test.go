@@ -133,7 +133,7 @@ func TestInstancesWhoseAgentsMustKnowSecrets(t *testing.T) {
 		Instances: fsmtest.Tree("/a VM", "/a/db Db", "/b VM", "/b/shop Shop", "/b/monitor Monitor"),
 	}
 	want := map[string]string{"/a/db": "secrets in values", "/b/shop": "secrets in values"}
-	if got := newLanguage(app); !maps.Equal(got, want) {
+	if got := newLanguage(app); !maps.EqualFunc(got, want, func(a i18n.Text, b string) bool { return a.String() == b }) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

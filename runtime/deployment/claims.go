@@ -10,6 +10,7 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -53,7 +54,7 @@ func (f *Record) handovers(t *template.Template, app managerd.App) (paths []stri
 }
 
 // busyPorts refuses the ports of a model with images that other programs of this host have, so that nothing stops in vain.
-func (f *Record) busyPorts(where platform.Provider, c Plan) (blockers []string) {
+func (f *Record) busyPorts(where platform.Provider, c Plan) (blockers []i18n.Text) {
 	if replacer, is := where.(platform.Replacer); !is || !replacer.SeesFiles() || !f.runsImages() || len(c.from.Images) == 0 {
 		return nil
 	}
@@ -72,7 +73,7 @@ func (f *Record) busyPorts(where platform.Provider, c Plan) (blockers []string) 
 		for _, claim := range platform.Without(platform.Claims(properties), own) {
 			if claim.Protocol == "tcp" && isBusy(claim.Port) {
 				own = append(own, claim)
-				blockers = append(blockers, fmt.Sprintf("port %d of this host is in use, so %s cannot get it; "+
+				blockers = append(blockers, i18n.Textf("port %d of this host is in use, so %s cannot get it; "+
 					"stop the program that uses it, or publish another port in %s", claim.Port.Port(), path, place))
 			}
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,15 +22,18 @@ type Damaged struct {
 	spare  *Record // from the copy of the record; nil if that cannot be used either
 }
 
-func (d *Damaged) Error() string {
+func (d *Damaged) Error() string { return d.Words().String() }
+
+// Words says what is damaged, and the remedy.
+func (d *Damaged) Words() i18n.Text {
 	switch {
 	case errors.Is(d.reason, errNewer):
-		return d.reason.Error()
+		return i18n.FromError(d.reason)
 	case d.spare == nil:
-		return fmt.Sprintf("the deployment %s is damaged: %v; remove it with %s",
+		return i18n.Textf("the deployment %s is damaged: %v; remove it with %s",
 			filepath.Base(d.Dir), d.reason, shellword.Join("roboconf", "down", filepath.Base(d.Dir)))
 	}
-	return fmt.Sprintf("the deployment of %s is damaged: %v; repair it with %s, or remove it with %s", d.spare.Reference(), d.reason,
+	return i18n.Textf("the deployment of %s is damaged: %v; repair it with %s, or remove it with %s", d.spare.Reference(), d.reason,
 		shellword.Join("cp", d.spare.path(recordCopy), d.spare.path(recordFile)), shellword.Join("roboconf", "down", d.spare.Reference()))
 }
 

@@ -145,7 +145,8 @@ func TestAnotherVersion(t *testing.T) { // MG-16
 	s, _ := up(t, o)
 	edit(t, filepath.Join(o.Source, "descriptor", "application.properties"), "version = 1.0", "version = 2.0")
 	c, err := s.Plan(soon(t))
-	if lines := strings.Join(planline.Strings(c.Lines()), "\n"); err != nil || len(c.Diff.Steps) != 1 || !strings.Contains(lines, "move to Hello - 2.0") {
+	if lines := strings.Join(planline.Strings(c.Lines()), "\n"); err != nil ||
+		len(c.Diff.Steps) != 1 || !strings.Contains(lines, "move to Hello - 2.0") {
 		t.Fatalf("the plan is %q, %v", lines, err)
 	}
 	if err := s.Apply(soon(t), c); err != nil {

@@ -1,9 +1,9 @@
 package deployment
 
 import (
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -16,7 +16,7 @@ import (
 
 // portBlockers refuses the plan of an environment that cannot change the published ports of a machine. Its other steps
 // would move the application to ports that are closed.
-func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.App) (blockers []string) {
+func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.App) (blockers []i18n.Text) {
 	if f.Environment == "" {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.Ap
 		}
 	}
 	for _, path := range paths {
-		blockers = append(blockers, fmt.Sprintf("the published ports of %s cannot change while it is deployed; "+
+		blockers = append(blockers, i18n.Textf("the published ports of %s cannot change while it is deployed; "+
 			"to replace the machine, with its disk and address, run this in the folder of the application, "+
 			"then push again: %s", path, f.undeployCommand(path)))
 	}

@@ -3,7 +3,6 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -72,7 +71,7 @@ const shortestNotice = 10 * time.Minute
 
 // earlyRemoval returns why the targets of next are refused; "" if they are not. They must not make the manager remove
 // machines within shortestNotice, because a manager acts on its targets without a plan.
-func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) string {
+func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) i18n.Text {
 	if !next.removesExpired() {
 		return ""
 	}
@@ -91,16 +90,16 @@ func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) strin
 	if paths == nil {
 		return ""
 	}
-	return fmt.Sprintf("expired = remove would remove %s now or within ten minutes, because expires counts from the "+
+	return i18n.Textf("expired = remove would remove %s now or within ten minutes, because expires counts from the "+
 		"first push, at %s: write a longer time, or use roboconf destroy",
 		strings.Join(paths, ", "), f.Created.Local().Format("2006-01-02 15:04"))
 }
 
 // endedNotes says that machines may be gone, if their time ended while no manager saw it.
-func (f Record) endedNotes(app managerd.App, now time.Time) []string {
+func (f Record) endedNotes(app managerd.App, now time.Time) []i18n.Text {
 	const text = "the machines expired at %s; those that are off are started, those that are gone get a second plan"
 	if ends := f.expiries(); len(ends) > 0 && len(app.SilentMachines()) > 0 && f.isOver(now) {
-		return []string{fmt.Sprintf(text, ends[len(ends)-1].Local().Format("2006-01-02 15:04"))}
+		return []i18n.Text{i18n.Textf(text, ends[len(ends)-1].Local().Format("2006-01-02 15:04"))}
 	}
 	return nil
 }
@@ -116,10 +115,10 @@ func (f Record) isOver(now time.Time) bool {
 }
 
 // expiryHint says that a deployment which does not exist may have ended by itself; "" if its environment has no end.
-func expiryHint(source, name string) string {
+func expiryHint(source, name string) i18n.Text {
 	e, _ := environment.Read(source, name) // there may be none
 	if end := e.Target[target.Expires]; end != "" && e.Target[target.Expired] == target.ExpiredRemove {
-		return " (one there ends by itself after " + end + ")"
+		return i18n.Textf(" (one there ends by itself after %s)", end)
 	}
 	return ""
 }
@@ -151,7 +150,7 @@ var warnings = []time.Duration{0, 10 * time.Minute, time.Hour}
 type expiryNotices map[time.Time]time.Duration
 
 // news returns what to report now; "" for nothing. A warning that is late replaces the earlier ones.
-func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) string {
+func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) i18n.Text {
 	for _, at := range expiries {
 		for _, before := range warnings {
 			if now.Before(at.Add(-before)) {
@@ -167,15 +166,17 @@ func (n expiryNotices) news(now time.Time, expiries []time.Time, removes bool) s
 	return ""
 }
 
-func expiryText(at, now time.Time, removes bool) string {
-	when := "machines expire in " + strings.TrimSuffix(max(at.Sub(now), time.Minute).Round(time.Minute).String(), "0s")
+func expiryText(at, now time.Time, removes bool) i18n.Text {
+	left := strings.TrimSuffix(max(at.Sub(now), time.Minute).Round(time.Minute).String(), "0s")
+	when := i18n.Textf("machines expire in %s", left)
 	if !now.Before(at) {
 		when = "machines have expired"
 	}
 	if removes {
-		return when + "; their manager removes them"
+		return i18n.Textf("%s; their manager removes them", when)
 	}
-	return when + "; they stay until roboconf destroy or clean, and cost money. To keep them longer, change expires in the environment"
+	return i18n.Textf("%s; they stay until roboconf destroy or clean, and cost money. "+
+		"To keep them longer, change expires in the environment", when)
 }
 
 // expired returns the machines that have expired and are not undeployed yet, by application. all reports that there are no others.
@@ -218,8 +219,8 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 		return false
 	}
 	if news := w.notices.news(now, f.expiries(), removes); news != "" {
-		s.log.Warn(news)
-		s.progress(i18n.Pending(news))
+		s.log.Warn(news.String())
+		s.progress(news)
 	}
 	if !removes || now.Before(w.next) {
 		return false

@@ -36,7 +36,7 @@ func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
 	} {
 		f, next := expiring(t, tt.before[0], tt.before[1]), expiring(t, tt.after[0], tt.after[1])
 		why := f.earlyRemoval(next, app, morning.Add(10*time.Hour))
-		if strings.Contains(why, "would remove /vm now") != tt.refused {
+		if strings.Contains(why.String(), "would remove /vm now") != tt.refused {
 			t.Errorf("from %q to %q: %q", tt.before, tt.after, why)
 		}
 	}
@@ -58,7 +58,7 @@ func TestProtectedMachinesOutliveTheirEnd(t *testing.T) {
 
 func TestTheLastMinuteIsNamed(t *testing.T) {
 	t.Parallel()
-	if text := expiryText(morning.Add(time.Second), morning, true); !strings.HasPrefix(text, "machines expire in 1m;") {
+	if text := expiryText(morning.Add(time.Second), morning, true); !strings.HasPrefix(text.String(), "machines expire in 1m;") {
 		t.Error(text)
 	}
 }

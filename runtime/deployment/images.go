@@ -128,7 +128,8 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 			strings.Join(slices.Sorted(maps.Keys(ignored)), ", ")))
 	}
 	if len(unseen) > 0 && len(t.Images) > 0 {
-		c.Blockers = append(c.Blockers, i18n.Textf("the key volumes mounts %s, but the engine is on another host; copy these files into the image, or use a named volume", api.Few(slices.Sorted(maps.Keys(unseen)))))
+		c.Blockers = append(c.Blockers, i18n.Textf("the key volumes mounts %s, but the engine is on another host; "+
+			"copy these files into the image, or use a named volume", api.Few(slices.Sorted(maps.Keys(unseen)))))
 	}
 }
 

@@ -116,13 +116,14 @@ func TestExpiry(t *testing.T) {
 	var told []string
 	for at := morning; at.Before(end.Add(time.Hour)); at = at.Add(time.Minute) {
 		if news := n.news(at, f.expiries(), false); news != "" {
-			told = append(told, at.Format("15:04 ")+strings.Split(news, ";")[0])
+			told = append(told, at.Format("15:04 ")+strings.Split(news.String(), ";")[0])
 		}
 	}
 	if want := []string{"15:00 machines expire in 1h0m", "15:50 machines expire in 10m", "16:00 machines have expired"}; !slices.Equal(told, want) {
 		t.Errorf("told %q, want %q", told, want)
 	}
-	if news := (expiryNotices{}).news(end.Add(time.Hour), f.expiries(), true); news != "machines have expired; their manager removes them" {
+	news := (expiryNotices{}).news(end.Add(time.Hour), f.expiries(), true)
+	if news.String() != "machines have expired; their manager removes them" {
 		t.Errorf("a manager that starts late tells %q", news)
 	}
 	if st := f.RecordedStatus(); !st.Expires.Equal(end) {

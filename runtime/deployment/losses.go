@@ -41,7 +41,7 @@ func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Pla
 		switch w, isImage := images[step.Path]; {
 		case st.Surge, i != nil && isDisposable(c.Before.Graph, i, disposable):
 		case isImage && i != nil && len(i.Children) == 1 && len(i.Children[0].Children) == 0:
-			c.losses[step.Number] = i18n.Pending(c.imageLoss(step.Path, w))
+			c.losses[step.Number] = c.imageLoss(step.Path, w)
 		case st.Machine:
 			c.losses[step.Number] = "the machine ends with its disk"
 		default:
@@ -122,18 +122,18 @@ func writtenBy(ctx context.Context, where platform.Provider, machine target.Spec
 }
 
 // imageLoss returns what the program of an image lacks after the end of its machine; "" for nothing.
-func (c Plan) imageLoss(path string, w written) string {
+func (c Plan) imageLoss(path string, w written) i18n.Text {
 	replaced, left := slices.Contains(c.Diff.Machines, path), platform.LeftVolumes(c.Before.Requested[path], nil)
 	if replaced {
 		left = c.leftVolumes(path)
 	}
 	switch {
 	case len(left) > 0:
-		return "it no longer mounts " + api.Few(left)
+		return i18n.Textf("it no longer mounts %s", api.Few(left))
 	case w.unknown:
 		return "its program may have written files outside of volumes"
 	case len(w.files) > 0 && !(replaced && w.moved):
-		return "its program has written " + api.Few(w.files)
+		return i18n.Textf("its program has written %s", api.Few(w.files))
 	}
 	return ""
 }

@@ -114,11 +114,11 @@ func (f Record) NotRunning() error {
 	if err := f.superseded(); err != nil {
 		return api.ErrNoManager.Errorf("%w", err)
 	}
-	start := f.startCommand()
 	if f.Environment != "" { // a push may undo the release of a colleague
-		start = "roboconf manage on its host, or apply your files too with " + start
+		return api.ErrNoManager.Errorf("the manager of %s is not running; start it with roboconf manage on its host, "+
+			"or apply your files too with %s", f.Name, f.startCommand())
 	}
-	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, start)
+	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, f.startCommand())
 }
 
 // App returns the application from its manager, otherwise as the last one stored it.

@@ -33,17 +33,17 @@ func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.
 		return f, err
 	}
 	list, _ := h.List() // the error of Find names damaged ones
-	var advice []string
+	var advice []i18n.Text
 	for _, other := range mistakenFor(h.Root, what, list) {
-		where := other.Source
-		if isMissing(where) {
-			where += ", which does not exist any more"
+		where := i18n.Raw(other.Source)
+		if isMissing(other.Source) {
+			where = i18n.Textf("%s, which does not exist any more", where)
 		}
-		advice = append(advice, fmt.Sprintf("%s runs from %s; to remove it, run %s",
+		advice = append(advice, i18n.Textf("%s runs from %s; to remove it, run %s",
 			In(other.Name, other.Environment), where, shellword.Join("roboconf", "down", other.Reference())))
 	}
 	if advice != nil {
-		err = i18n.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, what, strings.Join(advice, "\n"))
+		err = i18n.Errorf("%w: %s is not deployed, but %s", api.ErrMistaken, what, i18n.Join("\n", advice...))
 	}
 	return f, err
 }
@@ -80,20 +80,20 @@ func mayMean(name string, f Record) bool {
 
 // duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
 // folder. others are the deployments of this host.
-func (f *Record) duplicateNotes(others []Record) (notes []string) {
+func (f *Record) duplicateNotes(others []Record) (notes []i18n.Text) {
 	for _, other := range others {
 		itself := other.Source == f.Source || f.Environment != "" && other.Dir == f.Dir // the source may be a draft
 		if other.Name != f.Name || other.Environment != f.Environment || itself {
 			continue
 		}
-		notes = append(notes, fmt.Sprintf(
+		notes = append(notes, i18n.Textf(
 			"warning: %s is already deployed from %s; this plan would deploy it a second time", f.Name, other.Source))
 		if isMissing(other.Source) {
 			notes = append(notes,
 				"that folder does not exist any more; to keep the first deployment, move the folder back")
 		}
 		notes = append(notes,
-			"to remove the first deployment, run "+shellword.Join("roboconf", "down", other.Reference()))
+			i18n.Textf("to remove the first deployment, run %s", shellword.Join("roboconf", "down", other.Reference())))
 	}
 	return notes
 }

@@ -3,7 +3,6 @@ package deployment
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -46,11 +45,11 @@ func incomplete(silent target.Unanswered) error {
 	if len(silent) == 0 {
 		return nil
 	}
-	reasons := ""
+	var reasons []i18n.Text
 	for _, host := range slices.Sorted(maps.Keys(silent)) {
-		reasons += fmt.Sprintf("\n  the host %s could not be asked: %v", host, silent[host])
+		reasons = append(reasons, i18n.Textf("the host %s could not be asked: %v", host, silent[host]))
 	}
-	return i18n.Errorf("%w:%s", api.ErrIncomplete, reasons)
+	return i18n.Errorf("%w:\n  %s", api.ErrIncomplete, i18n.Join("\n  ", reasons...))
 }
 
 // Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist

@@ -122,14 +122,14 @@ type watchedMachine struct {
 	seen         managerd.Sighting
 	boots        bool      // see Running.boots
 	recipesSince time.Time // zero if it runs no recipe
-	problem      string    // see platform.Manager.Report
+	problem      i18n.Text // see platform.Manager.Report
 	mustReach    string    // the address of the manager, if the machine has to join there and has not
 }
 
 // progress returns what a machine is doing; nil if it is ready and runs no recipe.
 func (w watchedMachine) progress(now time.Time) *api.Progress {
 	st := w.status
-	p := &api.Progress{Since: st.Since, Problem: i18n.Pending(w.problem), Console: w.seen.Console}
+	p := &api.Progress{Since: st.Since, Problem: w.problem, Console: w.seen.Console}
 	switch {
 	case st.State == lifecycle.Undeploying:
 		return &api.Progress{Activity: "being removed", Since: st.Since}

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -348,28 +347,28 @@ func findIn(list []Record, what string) (Record, error) {
 // notFound returns api.ErrNoDeployment with the places where the application runs instead, or else the deployments that exist.
 func notFound(what, at string, all []Record) error {
 	source, _ := absolute(what) // "" is the source of none
-	var places []string
+	var places []i18n.Text
 	for _, f := range all {
 		switch {
 		case f.Source != source && f.Name != what:
 		case f.Environment == "":
 			places = append(places, "on this host (leave out --at)")
 		default:
-			places = append(places, fmt.Sprintf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
+			places = append(places, i18n.Textf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
 		}
 	}
-	advice := "; there are those of " + sourceList(all)
+	advice := i18n.Textf("; there are those of %s", sourceList(all))
 	switch {
 	case len(places) > 0:
-		advice = "; it runs " + strings.Join(places, " and ")
+		advice = i18n.Textf("; it runs %s", i18n.Join(" and ", places...))
 	case at != "":
-		advice = fmt.Sprintf("; roboconf push --to %s %s deploys it", shellword.Join(at), shellword.File(what))
-		advice = expiryHint(source, at) + loginHint(source, at) + advice
+		advice = i18n.Textf("; roboconf push --to %s %s deploys it", shellword.Join(at), shellword.File(what))
+		advice = i18n.Join("", expiryHint(source, at), loginHint(source, at), advice)
 	case len(all) == 0:
 		advice = ": nothing is deployed on this host; roboconf up DIR does that"
 	}
 	if at == "" && len(places) == 0 {
-		advice += environment.ElsewhereHint(source)
+		advice = i18n.Join("", advice, i18n.Pending(environment.ElsewhereHint(source)))
 	}
 	return i18n.Errorf("find %q: %w%s", In(what, at), api.ErrNoDeployment, advice)
 }

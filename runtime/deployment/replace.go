@@ -74,11 +74,11 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []planline.Li
 	if len(losing) == 0 {
 		return nil
 	}
-	kept := "volumes"
+	text := i18n.Text("a replaced machine keeps only its volumes, and its recipes run again: %s")
 	if _, keeps := where.(platform.Replacer); keeps {
-		kept = "volumes and $ROBOCONF_DATA_DIR"
+		text = "a replaced machine keeps only its volumes and $ROBOCONF_DATA_DIR, and its recipes run again: %s"
 	}
-	return []planline.Line{planline.Warningf("a replaced machine keeps only its %s, and its recipes run again: %s", kept, api.Few(losing))}
+	return []planline.Line{planline.Warningf(text, api.Few(losing))}
 }
 
 // closedPortNotes names the published ports that do not answer while their machines are replaced.

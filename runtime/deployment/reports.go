@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // linkReports holds what a platform.Connection knows about the links of agents. The zero value is ready.
 type linkReports struct {
 	mu       sync.Mutex
-	problems map[target.Key]string
+	problems map[target.Key]i18n.Text
 	arrived  map[target.Key]bool
 }
 
@@ -23,9 +24,9 @@ func (r *linkReports) report(key target.Key, problem error) {
 		return
 	}
 	if r.problems == nil {
-		r.problems = map[target.Key]string{}
+		r.problems = map[target.Key]i18n.Text{}
 	}
-	r.problems[key] = problem.Error()
+	r.problems[key] = i18n.FromError(problem)
 }
 
 // arrive records that a machine has asked for its settings or for the broker.
@@ -39,7 +40,7 @@ func (r *linkReports) arrive(key target.Key) {
 }
 
 // of returns what keeps the agent of a machine away, and whether the machine has ever reached this process.
-func (r *linkReports) of(key target.Key) (problem string, arrived bool) {
+func (r *linkReports) of(key target.Key) (problem i18n.Text, arrived bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if arrived = r.arrived[key]; arrived {

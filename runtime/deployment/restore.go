@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -40,12 +39,12 @@ type restoration struct {
 	manifest backup.Manifest
 	dir      string         // the folder that the deployment gets
 	undo     []func() error // what was changed outside of the temporary folder
-	notes    []string
+	notes    []i18n.Text
 }
 
 // Restore makes a deployment from a backup, and locks earlier managers out of its machines. Its next manager takes
 // them over. After an error, nothing has changed.
-func (h Host) Restore(ctx context.Context, archive io.Reader, o RestoreOptions) (_ Record, notes []string, err error) {
+func (h Host) Restore(ctx context.Context, archive io.Reader, o RestoreOptions) (_ Record, notes []i18n.Text, err error) {
 	if o.Source, err = absolute(o.Source); err != nil {
 		return Record{}, nil, err
 	}
@@ -93,8 +92,8 @@ func (r *restoration) install(ctx context.Context) error {
 	return nil
 }
 
-func (r *restoration) note(format string, args ...any) {
-	r.notes = append(r.notes, fmt.Sprintf(format, args...))
+func (r *restoration) note(format i18n.Text, args ...any) {
+	r.notes = append(r.notes, i18n.Textf(format, args...))
 }
 
 // check refuses a backup of something else, and one that would replace a deployment.

@@ -2,7 +2,6 @@ package deployment
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -98,7 +97,7 @@ func (s *Running) relabel(ctx context.Context) (failed error) {
 
 // lostAgents returns why the targets of next are refused; "" if they are not. Agents keep the way to their manager that
 // their machine was created with.
-func (f Record) lostAgents(next Record, app managerd.App) string {
+func (f Record) lostAgents(next Record, app managerd.App) i18n.Text {
 	if !f.Platform().Regional {
 		return ""
 	}
@@ -122,6 +121,6 @@ func (f Record) lostAgents(next Record, app managerd.App) string {
 	if paths == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s has changed, and would cut off the agents of %s: change it back, or first run "+
+	return i18n.Textf("%s has changed, and would cut off the agents of %s: change it back, or first run "+
 		"roboconf destroy --at %s", changed, strings.Join(paths, ", "), shellword.Join(f.Environment))
 }

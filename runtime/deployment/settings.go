@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -51,18 +52,18 @@ type settingsPlan struct {
 
 // The lines for changed keys of a file.
 const (
-	appliesNow        = "%s: %s changed; this applies at once"
-	appliesToMessages = "%s: %s changed; this applies from the next message on"
-	appliesToRules    = "%s: %s changed; this applies when a rule adds a machine"
-	appliesToManager  = "%s: %s changed; this applies when a push starts or reaches the manager"
-	appliesAtExpiry   = "%s: %s changed; this applies when machines expire, unless the environment is protected"
-	appliesToMachines = "%s: %s changed; this applies to new machines"
-	appliesElsewhere  = "%s: %s changed; the machines of this deployment do not use that"
+	appliesNow        i18n.Text = "%s: %s changed; this applies at once"
+	appliesToMessages i18n.Text = "%s: %s changed; this applies from the next message on"
+	appliesToRules    i18n.Text = "%s: %s changed; this applies when a rule adds a machine"
+	appliesToManager  i18n.Text = "%s: %s changed; this applies when a push starts or reaches the manager"
+	appliesAtExpiry   i18n.Text = "%s: %s changed; this applies when machines expire, unless the environment is protected"
+	appliesToMachines i18n.Text = "%s: %s changed; this applies to new machines"
+	appliesElsewhere  i18n.Text = "%s: %s changed; the machines of this deployment do not use that"
 )
 
 // settingLines has the lines for preferences and environments, by the first word of a key. The other keys give steps,
 // or other targets.
-var settingLines = map[string]string{
+var settingLines = map[string]i18n.Text{
 	"mail": appliesToMessages, "email": appliesToMessages, "webhook": appliesToMessages, "alarm": appliesToMessages,
 	"autonomic": appliesToRules, "expired": appliesAtExpiry,
 	config.KeyManager: appliesToManager, config.KeyProtected: appliesNow, config.KeyDisposable: appliesNow,
@@ -96,7 +97,7 @@ func (f *Record) readSettings(dir, modelDir string, g *model.Graph) settings {
 }
 
 // planSettings compares the settings with those that were applied last. It returns a line for the changed ones.
-func (f *Record) planSettings(where platform.Provider, c *Plan, files release.Choice) []string {
+func (f *Record) planSettings(where platform.Provider, c *Plan, files release.Choice) []i18n.Text {
 	now := f.readSettings(f.Source, files.Dir, c.from.App.Graph)
 	was, _ := jsonfile.Read[settings](f.settingsFile(), settingsFormat) // a damaged file is written again
 	if !files.Deployed && (was.Version == 0 || !slices.Equal(was.Keys, now.Keys)) {
@@ -116,8 +117,11 @@ func (f *Record) planSettings(where platform.Provider, c *Plan, files release.Ch
 }
 
 // describeChanges returns a line for each group of changed keys, and adds them to the plan.
-func (f *Record) describeChanges(where platform.Provider, c *Plan, was, now []setting) (lines []string) {
-	type group struct{ file, line string }
+func (f *Record) describeChanges(where platform.Provider, c *Plan, was, now []setting) (lines []i18n.Text) {
+	type group struct {
+		file string
+		line i18n.Text
+	}
 	groups := map[group][]string{}
 	for _, s := range slices.Concat(now, was) {
 		if slices.Contains(was, s) && slices.Contains(now, s) {
@@ -129,14 +133,14 @@ func (f *Record) describeChanges(where platform.Provider, c *Plan, was, now []se
 		}
 	}
 	for g, keys := range groups {
-		lines = append(lines, fmt.Sprintf(g.line, g.file, strings.Join(keys, ", ")))
+		lines = append(lines, i18n.Textf(g.line, g.file, strings.Join(keys, ", ")))
 	}
-	slices.Sort(lines)
+	slices.SortFunc(lines, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	return lines
 }
 
 // lineFor returns the line that says when a setting applies; "" if the rest of the plan says that.
-func (f *Record) lineFor(where platform.Provider, c Plan, s setting) string {
+func (f *Record) lineFor(where platform.Provider, c Plan, s setting) i18n.Text {
 	if s.Component == "" {
 		word, _, _ := strings.Cut(s.Key, ".")
 		return settingLines[word]

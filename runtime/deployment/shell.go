@@ -41,9 +41,9 @@ func nearestMachine(ctx context.Context, f Record, here platform.Provider, path 
 	}
 	if len(all) == 0 {
 		slices.Sort(scopes)
-		known := "roboconf up makes them"
+		known := i18n.Text("roboconf up makes them")
 		if scopes != nil {
-			known = "there are " + strings.Join(slices.Compact(scopes), ", ")
+			known = i18n.Textf("there are %s", strings.Join(slices.Compact(scopes), ", "))
 		}
 		return platform.Machine{}, i18n.Errorf("find the machine of %s: %s has none; %s", path, f.Name, known)
 	}

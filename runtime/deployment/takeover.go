@@ -40,7 +40,7 @@ func (f Record) immovable() error {
 
 // findMachines gives the record the machines that exist, and a term above that of all earlier managers.
 func (r *restoration) findMachines(ctx context.Context) error {
-	const advice = "--without-machines restores all the rest, with nothing deployed"
+	const advice i18n.Text = "--without-machines restores all the rest, with nothing deployed"
 	term := r.Takeover.Term
 	if r.o.WithoutMachines {
 		r.Takeover = Takeover{Term: term.Next(), Lost: true}
@@ -56,7 +56,7 @@ func (r *restoration) findMachines(ctx context.Context) error {
 			return err
 		}
 		if found == nil && slices.ContainsFunc(app.Statuses, func(st manager.Status) bool { return st.MachineID != "" }) {
-			none := i18n.Errorf("none of its machines answers at its targets; if they are gone, " + advice)
+			none := i18n.Errorf("none of its machines answers at its targets; if they are gone, %s", advice)
 			return errors.Join(append([]error{none}, problems...)...)
 		}
 	}

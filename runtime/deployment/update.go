@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
@@ -117,7 +115,7 @@ func (s *Running) startRelease(ctx context.Context, w release.Wanted, agree func
 		return 0, err
 	}
 	steps := cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
-	what := "apply " + locale.Count(diag.English, steps, "%d step", "%d steps") + ", plan " + c.Digest()
+	what := i18n.Plural(steps, "apply %d step, plan %s", "apply %d steps, plan %s", c.Digest()).String()
 	if w.Release != 0 {
 		what = fmt.Sprintf("return to release %d: %s", w.Release, what)
 	} else if w.Back {

@@ -129,16 +129,16 @@ func (f Record) checkEnvironment(u Upload) error {
 	if err != nil {
 		return api.ErrFiles.Errorf("%w", err)
 	}
-	changed := f.changedKeys(e.Target, e.Manager != environment.Host{})
+	changed := i18n.RawAll(f.changedKeys(e.Target, e.Manager != environment.Host{}))
 	if e.Protected != f.Protected() {
-		changed = append(changed, config.KeyProtected)
+		changed = append(changed, i18n.Raw(config.KeyProtected))
 	}
 	// Only the first application says where the manager listens.
 	if own, err := environment.Open(f.Source, f.Environment); err == nil && !u.Joins && !f.Uploaded() && own.Web != e.Web {
 		changed = append(changed, "where the manager listens")
 	}
 	if len(changed) > 0 {
-		return f.refuseChange(strings.Join(changed, ", ") + " in the environment " + f.Environment)
+		return f.refuseChange(i18n.Textf("%s in the environment %s", i18n.Join(", ", changed...), f.Environment))
 	}
 	return nil
 }
@@ -170,13 +170,13 @@ func (f Record) checkSame(u Upload, names ...string) error {
 	}
 	for _, name := range names {
 		if sent := content(filepath.Join(u.Dir, name)); sent != "" && sent != content(filepath.Join(f.Source, name)) {
-			return f.refuseChange(name)
+			return f.refuseChange(i18n.Raw(name))
 		}
 	}
 	return nil
 }
 
-func (f Record) refuseChange(what string) error {
+func (f Record) refuseChange(what i18n.Text) error {
 	return api.ErrForbidden.Errorf("these files change %s, which this token cannot do: undo that, "+
 		"or ask an administrator to apply it over SSH or on the host of the manager", what)
 }
@@ -217,19 +217,20 @@ func (s *Running) CheckAuthor() error {
 	if err != nil || len(missing) == 0 {
 		return err
 	}
-	advice := "that needs the role admin"
+	advice := i18n.Text("that needs the role admin")
 	if f.Environment != "" {
-		advice += ", unless an administrator allows it there: roboconf trust add --at " + shellword.Join(f.Environment)
+		advice = i18n.Textf("that needs the role admin, unless an administrator allows it there: "+
+			"roboconf trust add --at %s", shellword.Join(f.Environment))
 	}
 	return api.ErrUntrusted.Errorf("the recipes of these files would run on the host of the manager; %s", advice)
 }
 
 // loginHint is for a colleague who has the files of an environment whose manager listens on another host.
-func loginHint(source, name string) string {
+func loginHint(source, name string) i18n.Text {
 	e, err := environment.Open(source, name)
 	if err != nil || e.Web.Listen == "" {
 		return ""
 	}
 	login := shellword.Join("roboconf", "login", "ADDRESS", "--at", name)
-	return " on this host; if a colleague has pushed it, get a token and run " + login
+	return i18n.Textf(" on this host; if a colleague has pushed it, get a token and run %s", login)
 }

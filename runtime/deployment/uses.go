@@ -117,7 +117,11 @@ func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 
 // Trust stores that the user allows uses of this host, as far as a plan has them.
 func (s *Running) Trust(c Plan, allowed []trust.Use) error {
-	uses := slices.DeleteFunc(slices.Clone(c.Uses), func(u trust.Use) bool { return !slices.Contains(allowed, u) })
+	uses := slices.DeleteFunc(slices.Clone(c.Uses), func(u trust.Use) bool {
+		// Those of a request have their description in English, not as a value.
+		same := func(a trust.Use) bool { return a.Line == u.Line && a.Where == u.Where && a.String() == u.String() }
+		return !slices.ContainsFunc(allowed, same)
+	})
 	if t, err := template.Read(s.Source); err == nil { // otherwise the plan is that of other files
 		// A deployment in another environment may need them for its next machine.
 		elsewhere, err := s.secrets().Allowed(secretUsesAnywhere(t, s.Source))

@@ -3,13 +3,13 @@ package deployment
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -28,7 +28,7 @@ type machineVolumes struct {
 // expect in its place.
 func (f *Record) volumeNotes(
 	ctx context.Context, where platform.Provider, t *template.Template, now managerd.App,
-) (notes []string) {
+) (notes []i18n.Text) {
 	keeper, keeps := where.Handler().(target.VolumeKeeper)
 	app := t.App
 	var machines []machineVolumes
@@ -52,7 +52,7 @@ func (f *Record) volumeNotes(
 			m.VolumePlan, err = keeper.Volumes(ctx, m.spec)
 		}
 		if err != nil {
-			notes = append(notes, fmt.Sprintf("warning: the volumes of %s are not known: %v", path, err))
+			notes = append(notes, i18n.Textf("warning: the volumes of %s are not known: %v", path, err))
 			continue
 		}
 		machines = append(machines, m)
@@ -63,7 +63,7 @@ func (f *Record) volumeNotes(
 
 // descriptionNotes says what becomes of the volumes of the model on a new machine of a cloud or a host, and what such a
 // machine does not get.
-func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (notes []string) {
+func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (notes []i18n.Text) {
 	if !f.Platform().Remote {
 		return nil
 	}
@@ -74,11 +74,11 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 	}
 	_, unused := platform.Description(m.Properties)
 	for _, text := range unused {
-		notes = append(notes, fmt.Sprintf("warning: for %s, %s", m.Path, text))
+		notes = append(notes, i18n.Textf("warning: for %s, %s", m.Path, text))
 	}
 	_, attaches := target.As[target.VolumeAttacher](where.Handler(), properties)
 	for _, v := range targetkeys.VolumesOf(properties) {
-		text := "warning: %s of %s is on the disk of the machine, and is lost with it"
+		text := i18n.Text("warning: %s of %s is on the disk of the machine, and is lost with it")
 		switch {
 		case place.Restarts:
 			text = "%s of %s is on a volume that outlives the machine, until destroy --volumes removes it"
@@ -87,7 +87,7 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 		case place.HostsStay:
 			text = "%s of %s is a folder of its host; it stays there, also if the next machine gets another host"
 		}
-		notes = append(notes, fmt.Sprintf(text, v.Folder, m.Path))
+		notes = append(notes, i18n.Textf(text, v.Folder, m.Path))
 	}
 	return notes
 }
@@ -115,27 +115,27 @@ func (f *Record) volumeProperties(
 
 // describeVolumes returns a line for each wanted volume, then one for each that fits but is not used. inModel reports
 // whether an instance exists.
-func describeVolumes(machines []machineVolumes, inModel func(path string) bool) (lines []string) {
+func describeVolumes(machines []machineVolumes, inModel func(path string) bool) (lines []i18n.Text) {
 	told := map[string]bool{} // by id
 	for _, m := range machines {
 		for _, w := range m.Wanted {
-			which := "new"
+			which := i18n.Text("[[volume]]new")
 			if w.Existing != nil {
-				which, told[w.Existing.ID] = "the one of "+dateOf(*w.Existing), true
+				which, told[w.Existing.ID] = i18n.Textf("the one of %s", dateOf(*w.Existing)), true
 			}
-			lines = append(lines, fmt.Sprintf("volume %s of %s: %s", w.Name, m.spec.Key.Scope, which))
+			lines = append(lines, i18n.Textf("volume %s of %s: %s", w.Name, m.spec.Key.Scope, which))
 		}
 	}
 	for _, m := range machines {
 		for _, v := range m.Stored {
 			if !told[v.ID] && m.fits(v, inModel) {
 				told[v.ID] = true
-				which := v.Name + " of " + dateOf(v)
+				which := i18n.Textf("[[volume and date]]%s of %s", v.Name, dateOf(v))
 				if v.ID != v.Name {
-					which += " (" + v.ID + ")"
+					which = i18n.Textf("%s (%s)", which, v.ID)
 				}
 				lines = append(lines,
-					fmt.Sprintf("not used for %s: the volume %s, %s", m.spec.Key.Scope, which, ownerOf(v)))
+					i18n.Textf("not used for %s: the volume %s, %s", m.spec.Key.Scope, which, ownerOf(v)))
 			}
 		}
 	}
@@ -156,17 +156,17 @@ func (m machineVolumes) fits(v target.Volume, inModel func(path string) bool) bo
 	return v.Labels[target.LabelApp] == m.spec.Key.App && (path == m.spec.Key.Scope || renamed)
 }
 
-func dateOf(v target.Volume) string {
+func dateOf(v target.Volume) i18n.Text {
 	if v.Created.IsZero() {
 		return "an unknown date"
 	}
-	return v.Created.Local().Format(time.DateOnly + " 15:04")
+	return i18n.Raw(v.Created.Local().Format(time.DateOnly + " 15:04"))
 }
 
-func ownerOf(v target.Volume) string {
+func ownerOf(v target.Volume) i18n.Text {
 	if v.Unlabelled() {
 		return "which roboconf did not make"
 	}
-	return fmt.Sprintf("made for %s of %s in %s", v.Labels[target.LabelScope], v.Labels[target.LabelApp],
+	return i18n.Textf("made for %s of %s in %s", v.Labels[target.LabelScope], v.Labels[target.LabelApp],
 		cmp.Or(v.Labels[target.LabelEnvironment], v.Labels[target.LabelDomain]))
 }

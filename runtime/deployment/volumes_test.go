@@ -160,7 +160,7 @@ func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 		notes := f.descriptionNotes(where, m)
 		where.Close()
 		if len(notes) != min(len(want), 2) ||
-			notes != nil && (!strings.HasPrefix(notes[0], unused) || !strings.HasPrefix(notes[1], want)) {
+			notes != nil && (!strings.HasPrefix(notes[0].String(), unused) || !strings.HasPrefix(notes[1].String(), want)) {
 			t.Errorf("%s: got %q", handler, notes)
 		}
 	}

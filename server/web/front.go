@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -39,7 +40,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set(name, value)
 	}
 	if err := s.route(x, req); err != nil {
-		writeError(x, err)
+		writeError(x, req, err)
 	}
 }
 
@@ -136,7 +137,7 @@ func (p *port) checkOrigin(req *http.Request) error {
 	return nil
 }
 
-func writeError(w http.ResponseWriter, err error) {
+func writeError(w http.ResponseWriter, req *http.Request, err error) {
 	e, coded := errors.AsType[*api.Error](err)
 	if !coded {
 		e = api.ErrRefused.Errorf("%w", err)
@@ -145,5 +146,10 @@ func writeError(w http.ResponseWriter, err error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Connection", "close") // net/http would first wait for the rest of the body
 	w.WriteHeader(e.Status())
-	_ = json.NewEncoder(w).Encode(e) // the client may be gone
+	marshal := json.Marshal
+	if api.ReadCaller(req.Header).Texts {
+		marshal = i18n.Marshal
+	}
+	text, _ := marshal(e)              // it has only strings
+	_, _ = w.Write(append(text, '\n')) // the client may be gone
 }

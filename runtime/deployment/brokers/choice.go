@@ -76,7 +76,7 @@ func (c Choice) settings() (bus.Settings, error) {
 	s.User = cmp.Or(s.User, os.Getenv("ROBOCONF_BROKER_USER"))
 	s.Password = cmp.Or(s.Password, os.Getenv("ROBOCONF_BROKER_PASSWORD"))
 	if s.Cert == "" && (s.User == "" || s.Password == "") {
-		const advice = "set ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD"
+		const advice i18n.Text = "set ROBOCONF_BROKER_USER and ROBOCONF_BROKER_PASSWORD"
 		return bus.Settings{}, i18n.Errorf("use the broker %s: no credentials; %s", c.Redacted(), advice)
 	}
 	return s, nil

@@ -55,7 +55,7 @@ func Open(o Options) (*Injector, error) {
 		l, err := net.Listen("tcp", k.Address)
 		if err != nil {
 			s.Close()
-			const advice = "try again when it is free, or end what has it"
+			const advice i18n.Text = "try again when it is free, or end what has it"
 			return nil, i18n.Errorf("%s: %w; the agent of %s knows this address: %s", opening, err, k.Key.Scope, advice)
 		}
 		s.serve(k, l)
@@ -63,7 +63,7 @@ func Open(o Options) (*Injector, error) {
 	return s, nil
 }
 
-const opening = "open the way of an agent to the broker"
+const opening i18n.Text = "open the way of an agent to the broker"
 
 // serve opens a link on a listener. The caller holds mu, or is alone.
 func (s *Injector) serve(k *link, l net.Listener) {

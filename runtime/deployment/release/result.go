@@ -1,9 +1,10 @@
 package release
 
 import (
-	"fmt"
 	"slices"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/status"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
@@ -12,9 +13,6 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
-
-// onRequest is the reason of a rollout that a user has aborted.
-const onRequest = "on request"
 
 // runsIn reports whether every instance runs the release.
 func (r Release) runsIn(app api.App) bool {
@@ -30,16 +28,16 @@ func (r Release) abortedIn(app api.App) bool {
 const probation = time.Minute
 
 // failureIn describes why an application has not settled.
-func failureIn(app api.App) string {
+func failureIn(app api.App) i18n.Text {
 	if st, _ := app.Status(app.Barrier.Path); st.UpdateFailed() {
-		return "the update of " + st.Path + " failed: " + st.Failure.Message
+		return i18n.Textf("the update of %s failed: %s", st.Path, st.Failure.Message)
 	}
-	return api.ErrStuck.Error()
+	return api.ErrStuck.Words()
 }
 
 // relapse describes a service that keeps crashing right after the last rollout, or an image that the rollout has
 // deployed and that stays down; "" for none.
-func relapse(app api.App) string {
+func relapse(app api.App) i18n.Text {
 	const crashes = 3
 	for _, st := range app.Statuses {
 		f := st.Failure
@@ -47,18 +45,18 @@ func relapse(app api.App) string {
 			continue
 		}
 		if st.Crashes >= crashes {
-			return fmt.Sprintf("%s crashed %d times: %s", st.Path, st.Crashes, f.Message)
+			return i18n.Textf("%s crashed %d times: %s", st.Path, st.Crashes, f.Message)
 		}
 		machine, _ := app.Status(model.Parent(st.Path))
 		if app.Graph != nil && app.Graph.Policy(st.Component).Image && f.Next.IsZero() && machine.Since.After(app.Rollout.Began) {
-			return st.Path + " crashed: " + f.Message
+			return i18n.Textf("%s crashed: %s", st.Path, f.Message)
 		}
 	}
 	return ""
 }
 
 // resultIn returns the result that the current release has now. stuck means that no more instances will start.
-func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason string) {
+func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason i18n.Text) {
 	rollout := app.Rollout
 	switch own := rollout.Release == r.Number; {
 	case r.Number == 0 || r.Relapsed:
@@ -66,13 +64,13 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason st
 		if why := relapse(app); own && why != "" {
 			return api.ReleaseFailed, why
 		}
-	case r.abortedIn(app) && rollout.Back && rollout.Reason != onRequest: // by a gate
-		return api.ReleaseAborted, rollout.Reason
+	case r.abortedIn(app) && rollout.Back && rollout.Cause.Kind != status.CauseRequest: // by a gate
+		return api.ReleaseAborted, rollout.ReasonText
 	case r.abortedIn(app):
-		return api.ReleaseAborted, r.Reason.String()
+		return api.ReleaseAborted, r.Reason
 	case own && rollout.Open() && (rollout.Failed || rollout.Back || rollout.State == manager.RolloutStalled):
 		if r.Result != api.ReleaseFailed { // the reason of a stalled rollout may change all the time
-			return api.ReleaseFailed, rollout.Reason
+			return api.ReleaseFailed, rollout.ReasonText
 		}
 	case rollout.Open():
 		return api.ReleasePending, ""
@@ -83,7 +81,7 @@ func (r Release) resultIn(app api.App, stuck bool) (result api.Result, reason st
 	case stuck && r.Result == api.ReleasePending:
 		return api.ReleaseFailed, failureIn(app)
 	}
-	return r.Result, r.Reason.String()
+	return r.Result, r.Reason
 }
 
 // Outcome says why a release is left.

@@ -152,9 +152,9 @@ func (t *Tracker[P]) review(stuck bool) (now Release, err error) {
 		return now, err
 	}
 	list = list.withCurrent(func(r *Release) {
-		r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, i18n.Pending(reason)
+		r.Relapsed, r.Result, r.Reason = r.Result == api.ReleaseGood, result, reason
 	})
-	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason != now.Reason.String() {
+	if result == api.ReleaseFailed || result == api.ReleaseAborted && reason.String() != now.Reason.String() {
 		t.hooks.Failed(list.Current())
 	}
 	if err := t.save(list); err != nil {

@@ -37,7 +37,7 @@ func (embedded) Start(_ context.Context, s brokers.Spec) (*brokers.Process, erro
 	}
 	listener, err := net.Listen("tcp", cmp.Or(s.Address, netip.AddrPortFrom(s.Here, 0).String()))
 	if err != nil {
-		const advice = "machines know this address: try again when it is free, or end what has it"
+		const advice i18n.Text = "machines know this address: try again when it is free, or end what has it"
 		return nil, errors.Join(i18n.Errorf("start the broker: %w; %s", err, advice), b.Close())
 	}
 	ended := make(chan struct{})
