@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/packages"
 )
@@ -73,7 +74,7 @@ func Fetch(ctx context.Context, ref Ref, dir string) (p *Package, err error) {
 		p, err = fetchGit(ctx, ref, dir)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the package at %s: %w", ref, err)
+		return nil, i18n.Errorf("the package at %s: %w", ref, err)
 	}
 	p.Source = ref.String()
 	return p, nil
@@ -91,13 +92,13 @@ func fetchBuiltin(ref Ref) (*Package, error) {
 			alike = near.Names(ref.Location, packages.ServiceFacets)
 		}
 		if len(alike) > 0 {
-			return nil, fmt.Errorf("the program has no package %s; did you mean %s?", ref.Location, strings.Join(alike, " or "))
+			return nil, i18n.Errorf("the program has no package %s; did you mean %s?", ref.Location, strings.Join(alike, " or "))
 		}
-		return nil, fmt.Errorf("the program has no package %s; it has %s. For a folder, write ./%[1]s",
+		return nil, i18n.Errorf("the program has no package %s; it has %s. For a folder, write ./%[1]s",
 			ref.Location, strings.Join(names, ", "))
 	}
 	if v, err := packages.ParseVersion(ref.Tag); ref.Tag != "" && (err != nil || !p.Version.Satisfies(v)) {
-		return nil, fmt.Errorf("the program has %s %s, not %s", p.Name, p.Version, ref.Tag)
+		return nil, i18n.Errorf("the program has %s %s, not %s", p.Name, p.Version, ref.Tag)
 	}
 	return p, nil
 }
@@ -108,7 +109,7 @@ func fetchFolder(ref Ref, dir string) (*Package, error) {
 		folder = filepath.Join(dir, folder)
 	}
 	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("there is no folder %s", folder)
+		return nil, i18n.Errorf("there is no folder %s", folder)
 	}
 	return Read(os.DirFS(folder))
 }

@@ -1,13 +1,13 @@
 package catalogue
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
@@ -60,7 +60,7 @@ func (p *Package) checkExample() error {
 	e := p.Example()
 	if roots := e.App.Instances; e.Unsettled || len(roots) != 1 || roots[0].Component != MachineType ||
 		len(roots[0].Children) == 0 || len(e.Imports()) > 0 {
-		return fmt.Errorf("%s must have one instance of %s with other instances on it, and no import",
+		return i18n.Errorf("%s must have one instance of %s with other instances on it, and no import",
 			packages.ExampleFile, MachineType)
 	}
 	for path, i := range model.Walk(e.App.Instances) {
@@ -70,12 +70,12 @@ func (p *Package) checkExample() error {
 				continue
 			}
 			if path != e.Machine || name != model.DockerVolumes {
-				return fmt.Errorf("%s sets data.%s, but packages can only give their machine ports and volumes",
+				return i18n.Errorf("%s sets data.%s, but packages can only give their machine ports and volumes",
 					packages.ExampleFile, key)
 			}
 			for volume := range strings.SplitSeq(value, ",") {
 				if name, _, _ := strings.Cut(strings.TrimSpace(volume), ":"); !model.IsID(name) {
-					return fmt.Errorf("%s mounts %s, a path that leaves the package", packages.ExampleFile, name)
+					return i18n.Errorf("%s mounts %s, a path that leaves the package", packages.ExampleFile, name)
 				}
 			}
 		}

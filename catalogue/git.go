@@ -14,6 +14,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/recipe"
 )
@@ -38,12 +39,12 @@ func (g git) run(ctx context.Context, input string, args ...string) ([]byte, err
 	out, err := cmd.Output()
 	switch {
 	case errors.Is(err, exec.ErrNotFound):
-		return nil, errors.New("git is not installed; install it, or add the package from a folder")
+		return nil, i18n.Errorf("git is not installed; install it, or add the package from a folder")
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && stderr.Len() > 0:
 		first, _, _ := strings.Cut(strings.TrimSpace(stderr.String()), "\n")
-		return nil, fmt.Errorf("git %s: %s", args[0], strings.TrimPrefix(first, "fatal: "))
+		return nil, i18n.Errorf("git %s: %s", args[0], strings.TrimPrefix(first, "fatal: "))
 	}
 	return out, err
 }
@@ -67,7 +68,7 @@ func fetchGit(ctx context.Context, ref Ref, dir string) (*Package, error) {
 	}
 	tree, err := g.run(ctx, "", "ls-tree", "-r", "-z", "--long", "FETCH_HEAD:"+ref.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("the tag %s has no folder %s", ref.Tag, ref.Dir)
+		return nil, i18n.Errorf("the tag %s has no folder %s", ref.Tag, ref.Dir)
 	}
 	files, err := g.files(ctx, string(tree))
 	if err != nil {
@@ -109,11 +110,11 @@ func parseTree(tree string) (list []blob, err error) {
 		words := strings.Fields(info)
 		switch {
 		case len(words) != 4:
-			return nil, fmt.Errorf("git lists %q, which is no file", entry)
+			return nil, i18n.Errorf("git lists %q, which is no file", entry)
 		case words[0] == "120000":
 			return nil, linkError(name)
 		case words[0] == "160000":
-			return nil, fmt.Errorf("%s is a submodule, whose content the tag does not have", name)
+			return nil, i18n.Errorf("%s is a submodule, whose content the tag does not have", name)
 		case !recipe.ValidName(name):
 			return nil, nameError(name)
 		}
@@ -148,7 +149,7 @@ func (g git) files(ctx context.Context, tree string) (fstest.MapFS, error) {
 	files := fstest.MapFS{}
 	for _, b := range list {
 		if _, out, _ = bytes.Cut(out, []byte("\n")); len(out) <= b.size {
-			return nil, fmt.Errorf("git has no content for %s", b.name)
+			return nil, i18n.Errorf("git has no content for %s", b.name)
 		}
 		files[b.name], out = &fstest.MapFile{Data: out[:b.size], Mode: b.mode}, out[b.size+1:]
 	}
@@ -163,7 +164,7 @@ func Latest(ctx context.Context, ref Ref, dir string, have packages.Version) (_ 
 	}
 	out, err := git{dir: dir}.run(ctx, "", "ls-remote", "--tags", "--refs", "--", ref.Location)
 	if err != nil {
-		return ref, nil, fmt.Errorf("list the versions at %s: %w", ref.Location, err)
+		return ref, nil, i18n.Errorf("list the versions at %s: %w", ref.Location, err)
 	}
 	var newer []packages.Version
 	for line := range strings.Lines(string(out)) {

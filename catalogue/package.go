@@ -2,7 +2,6 @@ package catalogue
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"path"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"testing/fstest"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
@@ -43,7 +43,7 @@ func (p *Package) Text(name string) string {
 // its user.
 func Read(fsys fs.FS) (*Package, error) {
 	if _, err := fs.Lstat(fsys, packages.ManifestFile); errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("it has no file %s, so it is not a package", packages.ManifestFile)
+		return nil, i18n.Errorf("it has no file %s, so it is not a package", packages.ManifestFile)
 	}
 	files, err := readFiles(fsys)
 	if err != nil {
@@ -72,7 +72,7 @@ func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 		}
 		switch hidden := textfile.IsHidden(d.Name()); {
 		case hidden && strings.Count(name, "/") >= 2 && strings.HasPrefix(name, "graph/") && !textfile.IsStray(d.Name()):
-			return fmt.Errorf("%s is hidden, and packages have no hidden files: let a script create it", name)
+			return i18n.Errorf("%s is hidden, and packages have no hidden files: let a script create it", name)
 		case hidden && d.IsDir():
 			return fs.SkipDir
 		case hidden, d.IsDir():
@@ -80,7 +80,7 @@ func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 		case d.Type()&fs.ModeSymlink != 0:
 			return linkError(name)
 		case !d.Type().IsRegular():
-			return fmt.Errorf("%s is not a regular file", name)
+			return i18n.Errorf("%s is not a regular file", name)
 		case !recipe.ValidName(name):
 			return nameError(name)
 		}
@@ -102,14 +102,14 @@ func readFiles(fsys fs.FS) (fstest.MapFS, error) {
 	return files, err
 }
 
-var errTooLarge = fmt.Errorf("it has more than %d files or %d MiB", recipe.MaxFiles, recipe.MaxBytes>>20)
+var errTooLarge = i18n.Errorf("it has more than %d files or %d MiB", recipe.MaxFiles, recipe.MaxBytes>>20)
 
 func linkError(name string) error {
-	return fmt.Errorf("%s is a symbolic link, which could lead out of the package", name)
+	return i18n.Errorf("%s is a symbolic link, which could lead out of the package", name)
 }
 
 func nameError(name string) error {
-	return fmt.Errorf("the path %q leaves the package, or cannot be a name on every system", name)
+	return i18n.Errorf("the path %q leaves the package, or cannot be a name on every system", name)
 }
 
 // hostReference matches a reference to something of the user's host. ${file:-x} and the like belong to the shell.
@@ -123,15 +123,15 @@ func (p *Package) checkFile(name string) error {
 	}
 	text := p.Text(name)
 	if found := hostReference.FindString(text); found != "" {
-		return fmt.Errorf("%s has %s, and packages must not use anything of your host", name, found)
+		return i18n.Errorf("%s has %s, and packages must not use anything of your host", name, found)
 	}
 	if strings.EqualFold(path.Base(name), "target.properties") {
-		return fmt.Errorf("%s is a target, and packages must not choose where machines run", name)
+		return i18n.Errorf("%s is a target, and packages must not choose where machines run", name)
 	}
 	settings := path.Base(name) == load.RecipeFile || strings.HasPrefix(name, "installers/")
 	if settings && !strings.HasPrefix(name, "tests/") {
 		if e, has := properties.Parse(text).Find(load.KeySource); has {
-			return fmt.Errorf("%s has source = %s, a path that leaves the package", name, e.Value)
+			return i18n.Errorf("%s has source = %s, a path that leaves the package", name, e.Value)
 		}
 	}
 	switch name {
@@ -152,12 +152,12 @@ func (p *Package) checkGraph() error {
 	r := p.graph()
 	for _, i := range r.Imports() {
 		if !fs.ValidPath(path.Clean(i.Location)) {
-			return fmt.Errorf("graph/%s imports %s, a path that leaves the package", i.Place.File, i.Location)
+			return i18n.Errorf("graph/%s imports %s, a path that leaves the package", i.Place.File, i.Location)
 		}
 	}
 	for c, installer := range r.App.Graph.Installers() {
 		if strings.EqualFold(installer, model.MachineInstaller) {
-			return fmt.Errorf("its component %s is a machine, and packages must not choose where machines run", c.Name)
+			return i18n.Errorf("its component %s is a machine, and packages must not choose where machines run", c.Name)
 		}
 	}
 	return nil

@@ -1,14 +1,13 @@
 package catalogue
 
 import (
-	"errors"
-	"fmt"
 	"io/fs"
 	"net/url"
 	"path/filepath"
 	"regexp"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/packages"
 )
 
@@ -50,7 +49,7 @@ func ParseRef(text string) (Ref, error) {
 	head := remote.FindString(text)
 	if head == "" && !localRepository.MatchString(text) {
 		if text == "" {
-			return Ref{}, errors.New("name a package, such as postgresql")
+			return Ref{}, i18n.Errorf("name a package, such as postgresql")
 		}
 		return Ref{Kind: FromFolder, Location: filepath.ToSlash(text)}, nil
 	}
@@ -61,7 +60,7 @@ func ParseRef(text string) (Ref, error) {
 func parseGit(text string, head int) (Ref, error) {
 	if u, err := url.Parse(text); err == nil && u.User != nil {
 		if _, has := u.User.Password(); has {
-			return Ref{}, fmt.Errorf("the address has a password, which %s would keep; "+
+			return Ref{}, i18n.Errorf("the address has a password, which %s would keep; "+
 				"let a credential helper of git provide it", packages.LockFile)
 		}
 	}
@@ -71,18 +70,18 @@ func parseGit(text string, head int) (Ref, error) {
 	}
 	at := strings.LastIndexByte(text[start:], '@')
 	if at < 0 {
-		return Ref{}, fmt.Errorf("%s names no tag; write it at the end, as in %[1]s@v1.2.0", text)
+		return Ref{}, i18n.Errorf("%s names no tag; write it at the end, as in %[1]s@v1.2.0", text)
 	}
 	r.Tag = text[start+at+1:]
 	path, dir, _ := strings.Cut(text[start:start+at], "//")
 	r.Location, r.Dir = text[:start]+path, strings.TrimSuffix(dir, "/")
 	switch {
 	case !tagName.MatchString(r.Tag) || strings.Contains(r.Tag, ".."):
-		return Ref{}, fmt.Errorf("%q is not the name of a tag, such as v1.2.0", r.Tag)
+		return Ref{}, i18n.Errorf("%q is not the name of a tag, such as v1.2.0", r.Tag)
 	case r.Dir != "" && (!fs.ValidPath(r.Dir) || r.Dir == "."):
-		return Ref{}, fmt.Errorf("%q is not a folder inside the repository", r.Dir)
+		return Ref{}, i18n.Errorf("%q is not a folder inside the repository", r.Dir)
 	case strings.HasPrefix(r.Location, "-") || r.Location == "":
-		return Ref{}, fmt.Errorf("%q is not the address of a repository", r.Location)
+		return Ref{}, i18n.Errorf("%q is not the address of a repository", r.Location)
 	}
 	return r, nil
 }

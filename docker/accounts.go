@@ -2,9 +2,8 @@ package docker
 
 import (
 	"context"
-	"errors"
-	"fmt"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
@@ -22,7 +21,7 @@ fi
 // standard input.
 func (r *Rabbit) Ensure(ctx context.Context, a bus.Account) error {
 	if a.Name == "" || a.Password == "" {
-		return errors.New("create a RabbitMQ user: a name and a password are required")
+		return i18n.Errorf("create a RabbitMQ user: a name and a password are required")
 	}
 	const script = ctl + `IFS= read -r pass
 printf '%s\n' "$pass" | "$own" --quiet add_user "$1" >/dev/null 2>&1 || printf '%s\n' "$pass" | "$own" --quiet change_password "$1" >/dev/null
@@ -31,7 +30,7 @@ if [ -n "$5" ]; then "$own" --quiet set_topic_permissions "$1" "$5" '.*' "$6"; f
 	_, err := r.engine.exec(ctx, r.id, a.Password+"\n", "bash", "-c", script, "bash",
 		a.Name, anchored(a.Configure), anchored(a.Write), anchored(a.Read), a.Topic, anchored(a.Keys))
 	if err != nil {
-		return fmt.Errorf("create the RabbitMQ user %s: %w", a.Name, err)
+		return i18n.Errorf("create the RabbitMQ user %s: %w", a.Name, err)
 	}
 	return nil
 }
@@ -40,7 +39,7 @@ if [ -n "$5" ]; then "$own" --quiet set_topic_permissions "$1" "$5" '.*' "$6"; f
 func (r *Rabbit) Remove(ctx context.Context, name string) error {
 	const script = ctl + `said=$("$own" --quiet delete_user "$1" 2>&1) || case $said in *no_such_user* | *"not found"* | *"does not exist"*) ;; *) echo "$said"; exit 1 ;; esac`
 	if _, err := r.engine.exec(ctx, r.id, "", "bash", "-c", script, "bash", name); err != nil {
-		return fmt.Errorf("delete the RabbitMQ user %s: %w", name, err)
+		return i18n.Errorf("delete the RabbitMQ user %s: %w", name, err)
 	}
 	return nil
 }

@@ -2,8 +2,6 @@ package docker
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -12,6 +10,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // borrower is the role of an image without programs. The programs of this host are mounted read-only into its
@@ -19,10 +18,10 @@ import (
 const borrower = "borrower"
 
 // errBorrowed describes an image without programs.
-var errBorrowed = errors.New("it uses the programs of this host")
+var errBorrowed = i18n.Errorf("it uses the programs of this host")
 
 // ErrElsewhere is returned when the engine runs on another host, so that it cannot mount folders of this host.
-var ErrElsewhere = errors.New("the programs of this host can be used only by an engine on this host, not by the one at")
+var ErrElsewhere = i18n.Errorf("the programs of this host can be used only by an engine on this host, not by the one at")
 
 // ImportFrame creates an image that uses the programs of this host. It is the last option, for hosts without Debian
 // packages and without network.
@@ -35,7 +34,7 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 		progress.say("what recipes need of %s has to be installed on this host", strings.Join(wanted, ", "))
 	}
 	if err := e.importImage(ctx, i, imageChanges(borrower, i.Packages), func(to io.Writer) error { return hostimage.WriteFrame(to, "/") }); err != nil {
-		return fmt.Errorf("create an image that uses the programs of this host: %w", err)
+		return i18n.Errorf("create an image that uses the programs of this host: %w", err)
 	}
 	return nil
 }
@@ -43,7 +42,7 @@ func (e *Engine) ImportFrame(ctx context.Context, i Image, progress Progress) er
 // sharesFiles returns an error if the engine cannot mount folders of this host.
 func (e *Engine) sharesFiles(ctx context.Context) error {
 	if !e.shows(ctx) {
-		return fmt.Errorf("%w %s", ErrElsewhere, e.host)
+		return i18n.Errorf("%w %s", ErrElsewhere, e.host)
 	}
 	return nil
 }
@@ -58,7 +57,7 @@ func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progr
 		}
 	}
 	if err == nil && bare {
-		return fmt.Errorf("install packages on %s: %w, which the image cannot change", i.Tag, errBorrowed)
+		return i18n.Errorf("install packages on %s: %w, which the image cannot change", i.Tag, errBorrowed)
 	}
 	return err
 }
@@ -67,7 +66,7 @@ func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progr
 func (e *Engine) borrows(ctx context.Context, tag string) (bool, error) {
 	i, err := e.api.ImageInspect(ctx, tag)
 	if err != nil {
-		return false, fmt.Errorf("inspect the image %s: %w", tag, err)
+		return false, i18n.Errorf("inspect the image %s: %w", tag, err)
 	}
 	return i.Config != nil && i.Config.Labels[LabelRole] == borrower, nil
 }
@@ -85,12 +84,12 @@ func programMounts() []mount.Mount {
 func (e *Engine) TagForOthers(ctx context.Context, tag, name string) error {
 	bare, err := e.borrows(ctx, tag)
 	if bare {
-		err = fmt.Errorf("%w, so other hosts cannot use it", errBorrowed)
+		err = i18n.Errorf("%w, so other hosts cannot use it", errBorrowed)
 	} else if err == nil {
 		_, err = e.api.ImageTag(ctx, client.ImageTagOptions{Source: tag, Target: name})
 	}
 	if err != nil {
-		return fmt.Errorf("name the image %s: %w", name, err)
+		return i18n.Errorf("name the image %s: %w", name, err)
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/csv"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -20,6 +19,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Build describes the build of a Dockerfile.
@@ -119,7 +119,7 @@ func (b *Builder) Build(
 	}
 	built, err := b.api.ImageInspect(ctx, draft)
 	if err != nil {
-		return "", fmt.Errorf("inspect the image that was built: %w", err)
+		return "", i18n.Errorf("inspect the image that was built: %w", err)
 	}
 	return built.ID, b.Tag(ctx, built.ID, tags(built.ID))
 }
@@ -209,7 +209,7 @@ func (b *Builder) buildByCommand(
 	ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog,
 ) error {
 	if b.kind == oldClient && len(q.Contexts) > 0 {
-		return errors.New("this docker command has no further build contexts; " + buildxAdvice)
+		return i18n.Errorf("this docker command has no further build contexts; " + buildxAdvice)
 	}
 	if files != nil && files.Extended { // an ignore file beside a Dockerfile replaces that of the context
 		dir, err := os.MkdirTemp("", "roboconf-build-")

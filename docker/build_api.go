@@ -9,15 +9,16 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // buildByAPI builds with the classic builder. BuildKit needs a session over gRPC even to pull (moby issue 48112).
 func (b *Builder) buildByAPI(ctx context.Context, q Build, files *dockerfile.Context, tag string, log *buildLog) error {
 	if len(q.Secrets)+len(q.Contexts) > 0 {
 		if b.isPodman(ctx) {
-			return errors.New("secrets and further contexts of a build need the command podman, with the host and the user of the engine")
+			return i18n.Errorf("secrets and further contexts of a build need the command podman, with the host and the user of the engine")
 		}
-		return errors.New("secrets and further contexts of a build need BuildKit; " + buildxAdvice)
+		return i18n.Errorf("secrets and further contexts of a build need BuildKit; " + buildxAdvice)
 	}
 	o := client.ImageBuildOptions{
 		Tags: []string{tag}, Remove: true, ForceRemove: true, Target: q.Target, NetworkMode: q.Network,
@@ -65,7 +66,7 @@ func archiveOf(files *dockerfile.Context) (_ io.Reader, wait func() error) {
 	return read, func() error {
 		_ = read.Close() // it never fails
 		if err := <-written; err != nil && !errors.Is(err, io.ErrClosedPipe) {
-			return fmt.Errorf("read the context %s: %w", files.Dir, err)
+			return i18n.Errorf("read the context %s: %w", files.Dir, err)
 		}
 		return nil
 	}

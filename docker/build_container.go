@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -14,6 +13,8 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // buildContainer is a container in which an image is built. It exists as long as the connection to its standard
@@ -33,7 +34,7 @@ const scratch = "/mnt"
 var busy = []string{"/etc", "/usr", "/var"}
 
 // errBusy means that another program is building the same image.
-var errBusy = errors.New("it is being built already")
+var errBusy = i18n.Errorf("it is being built already")
 
 // openBuildContainer starts a build container from an image. Its name works as a lock, because the engine accepts
 // each name only once.
@@ -59,7 +60,7 @@ func (e *Engine) openContainer(ctx context.Context, name, image string, mounts [
 		return nil, errBusy
 	}
 	if err != nil {
-		return nil, fmt.Errorf("create the container %s: %w", cmp.Or(name, "of "+image), err)
+		return nil, i18n.Errorf("create the container %s: %w", cmp.Or(name, "of "+image), err)
 	}
 	w := &buildContainer{engine: e, id: made.ID}
 	attached, err := e.api.ContainerAttach(ctx, w.id, client.ContainerAttachOptions{Stream: true, Stdin: true})
@@ -68,7 +69,7 @@ func (e *Engine) openContainer(ctx context.Context, name, image string, mounts [
 		_, err = e.api.ContainerStart(ctx, w.id, client.ContainerStartOptions{})
 	}
 	if err != nil {
-		err = fmt.Errorf("start the container %s: %w", cmp.Or(name, "of "+image), err)
+		err = i18n.Errorf("start the container %s: %w", cmp.Or(name, "of "+image), err)
 		return nil, errors.Join(err, w.close(ctx))
 	}
 	return w, nil
@@ -86,7 +87,7 @@ func (w *buildContainer) close(ctx context.Context) error {
 		return w.engine.awaitGone(ctx, w.id)
 	}
 	if err != nil && !absent(err) {
-		return fmt.Errorf("remove the container %s: %w", w.id[:12], err)
+		return i18n.Errorf("remove the container %s: %w", w.id[:12], err)
 	}
 	return nil
 }
@@ -100,7 +101,7 @@ func (e *Engine) awaitGone(ctx context.Context, name string) error {
 		return nil
 	case err := <-gone.Error:
 		if !absent(err) {
-			return fmt.Errorf("wait for the end of the container %s: %w", name, err)
+			return i18n.Errorf("wait for the end of the container %s: %w", name, err)
 		}
 	}
 	select {
@@ -125,7 +126,7 @@ func (e *Engine) awaitTurn(ctx context.Context, name string, within time.Duratio
 	}
 	there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{})
 	if err != nil && !absent(err) {
-		return fmt.Errorf("inspect the container %s: %w", name, err)
+		return i18n.Errorf("inspect the container %s: %w", name, err)
 	}
 	if err == nil && there.Container.State.Status == container.StateCreated {
 		return (&buildContainer{engine: e, id: there.Container.ID}).close(ctx)
@@ -145,7 +146,7 @@ func (w *buildContainer) export(ctx context.Context, to io.Writer) error {
 	var complaints bytes.Buffer
 	err := w.engine.execTo(ctx, w.id, client.ExecCreateOptions{Cmd: []string{"sh", "-s"}}, script, to, &complaints)
 	if err != nil {
-		return fmt.Errorf("read what was installed: %w: %s", err, strings.TrimSpace(complaints.String()))
+		return i18n.Errorf("read what was installed: %w: %s", err, strings.TrimSpace(complaints.String()))
 	}
 	return nil
 }

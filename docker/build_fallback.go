@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/containerd/errdefs"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Fallback describes an image that replaces an official one where no registry answers: Base with Debian packages.
@@ -42,7 +44,7 @@ func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progr
 	}
 	found, err := e.api.ImageInspect(ctx, i.Tag)
 	if err != nil {
-		return "", "", fmt.Errorf("inspect the image %s: %w", i.Tag, err)
+		return "", "", i18n.Errorf("inspect the image %s: %w", i.Tag, err)
 	}
 	if found.Config != nil {
 		has = found.Config.Labels[labelFallback]
@@ -73,7 +75,7 @@ func (w *buildContainer) finishFallback(ctx context.Context, f Fallback, progres
 		files = append(files, file{path.Join(dir, name), 0o644, bytes.NewReader(content), int64(len(content))})
 	}
 	if err := w.engine.put(ctx, w.id, files...); err != nil {
-		return nil, fmt.Errorf("copy the settings of mirrors into a container: %w", err)
+		return nil, i18n.Errorf("copy the settings of mirrors into a container: %w", err)
 	}
 	log := newBuildLog(nil, progress, replace...)
 	err = log.during(func() error { return w.run(ctx, []string{"FILES=" + dir, "HOME=" + scratch}, f.Script, log) })

@@ -3,11 +3,11 @@ package docker
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os/exec"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 )
 
@@ -31,7 +31,7 @@ func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *
 	}
 	err := runBuilder(ctx, append(words, last), []string{"DOCKER_HOST=" + b.host, "DOCKER_CONTEXT="}, log)
 	if errors.Is(err, exec.ErrNotFound) {
-		return fmt.Errorf("the program %s is not in PATH; install it (%s), or remove %s",
+		return i18n.Errorf("the program %s is not in PATH; install it (%s), or remove %s",
 			q.Program, home, image.KeyBuildBuilder)
 	}
 	if failed, is := errors.AsType[*BuildError](err); is {

@@ -4,11 +4,11 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 
 	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // checked returns a function that writes the archive of fill, and fails before its end if it lacks essential programs.
@@ -42,10 +42,10 @@ func (e *Engine) Check(ctx context.Context, tag string) error {
 		err = errors.Join(c.run(ctx, nil, script, &missing), c.close(ctx))
 	}
 	if err == nil && missing.Len() > 0 {
-		err = fmt.Errorf("%w: %s", hostimage.ErrIncomplete, strings.Join(strings.Fields(missing.String()), ", "))
+		err = i18n.Errorf("%w: %s", hostimage.ErrIncomplete, strings.Join(strings.Fields(missing.String()), ", "))
 	}
 	if err != nil {
-		return fmt.Errorf("check the image %s: %w; after roboconf image remove %[1]s, it is built again", tag, err)
+		return i18n.Errorf("check the image %s: %w; after roboconf image remove %[1]s, it is built again", tag, err)
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func (e *Engine) repair(ctx context.Context, i Image, progress Progress) error {
 	}
 	progress.say("building %s again, because it lacks essential programs", i.Tag)
 	if _, err := e.Renew(ctx, i, progress); err != nil {
-		return fmt.Errorf("%w; %w", broken, err)
+		return i18n.Errorf("%w; %w", broken, err)
 	}
 	return nil
 }

@@ -3,18 +3,17 @@ package docker
 import (
 	"bytes"
 	"context"
-	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"strings"
 
 	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ErrNoClean means that this host cannot build a base image from nothing.
-var ErrNoClean = errors.New("a clean base needs root and mmdebstrap (Debian: apt install mmdebstrap)")
+var ErrNoClean = i18n.Errorf("a clean base needs root and mmdebstrap (Debian: apt install mmdebstrap)")
 
 // CleanBase builds Base again from the mirrors of the distribution, without any file or setting of this host.
 // Machines that are created later use it.
@@ -35,7 +34,7 @@ func (e *Engine) CleanBase(ctx context.Context, progress Progress) error {
 		make.Stdout, make.Stderr = to, &complaints
 		make.Cancel = func() error { return make.Process.Signal(os.Interrupt) } // on this signal it removes its temporary folder
 		if err := make.Run(); err != nil {
-			return fmt.Errorf("run mmdebstrap: %w: %s", err, strings.TrimSpace(complaints.String()))
+			return i18n.Errorf("run mmdebstrap: %w: %s", err, strings.TrimSpace(complaints.String()))
 		}
 		return nil
 	}))

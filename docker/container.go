@@ -21,6 +21,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
@@ -278,7 +279,7 @@ func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
 	if found, ours := target.KeyOf(got.Container.Config.Labels); !ours || found != k {
 		return there, &target.Error{
 			Op: "inspect the machine", Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: fmt.Errorf("the container %s belongs to something else", k.Name(nameLimit)), Advice: "remove it, or rename it",
+			Err: i18n.Errorf("the container %s belongs to something else", k.Name(nameLimit)), Advice: "remove it, or rename it",
 		}
 	}
 	there.InspectResponse = got.Container
@@ -301,7 +302,7 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 	if slices.ContainsFunc(listed.Items, func(c container.Summary) bool { return slices.Contains(c.Names, "/"+name) }) {
 		return there, &target.Error{
 			Op: "inspect the machine", Target: Name, Scope: k.Scope, Class: target.Conflict, Retry: true,
-			Err: fmt.Errorf("the engine is still creating the container %s", name),
+			Err: i18n.Errorf("the engine is still creating the container %s", name),
 		}
 	}
 	return there, err
@@ -345,7 +346,7 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 	case shown >= 0:
 		h.step("write the user data")
 		if err := os.WriteFile(there.Mounts[shown].Source, []byte(userData), 0o600); err != nil {
-			return fmt.Errorf("write the user data: %w", err)
+			return i18n.Errorf("write the user data: %w", err)
 		}
 	default:
 		files = append(files, file{userDataPath, 0o600, strings.NewReader(userData), int64(len(userData))})
@@ -353,12 +354,12 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 	if with.agent != "" && !e.shows(ctx) && there.State.Status == container.StateCreated {
 		agent, err := os.Open(with.agent)
 		if err != nil {
-			return fmt.Errorf("%w: %w", errNoAgent, err)
+			return i18n.Errorf("%w: %w", errNoAgent, err)
 		}
 		defer agent.Close()
 		info, err := agent.Stat()
 		if err != nil {
-			return fmt.Errorf("%w: %w", errNoAgent, err)
+			return i18n.Errorf("%w: %w", errNoAgent, err)
 		}
 		files = append(files, file{with.inside(), 0o755, agent, info.Size()})
 	}
@@ -374,7 +375,7 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 		var err error
 		restored, err = h.restoreWritten(ctx, there)
 		if err = errors.Join(err, h.restoreData(ctx, there)); err != nil {
-			return fmt.Errorf("restore the data of the machine that it replaces: %w", err)
+			return i18n.Errorf("restore the data of the machine that it replaces: %w", err)
 		}
 	}
 	h.step("start the container")
@@ -475,7 +476,7 @@ func (h *Handler) createUserDataFile(ctx context.Context, e *Engine, s target.Sp
 		err = os.WriteFile(name, nil, 0o600)
 	}
 	if err != nil {
-		return "", fmt.Errorf("create the file for the user data: %w", err)
+		return "", i18n.Errorf("create the file for the user data: %w", err)
 	}
 	return name, nil
 }
@@ -508,4 +509,4 @@ func (e *Engine) lastLine(ctx context.Context, id string) string {
 	return string(bytes.ToValidUTF8([]byte(text), []byte("?")))
 }
 
-var errNoAgent = errors.New("the agent's program cannot be used")
+var errNoAgent = i18n.Errorf("the agent's program cannot be used")

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // The labels of everything that this package creates. LabelDeployment is the name of the deployment. Machines also
@@ -50,8 +52,8 @@ type Engine struct {
 
 // ErrNoEngine means that no engine was found at the usual addresses, ErrPermission that this user may not use it.
 var (
-	ErrNoEngine   = errors.New("no container engine answers")
-	ErrPermission = errors.New("the container engine refuses this user")
+	ErrNoEngine   = i18n.Errorf("no container engine answers")
+	ErrPermission = i18n.Errorf("the container engine refuses this user")
 )
 
 // Discovery contains what is needed to find an engine: environment variables and files.
@@ -152,7 +154,7 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 		hosts = []string{host}
 	}
 	if len(hosts) == 0 {
-		return nil, fmt.Errorf("%w: no socket exists at the usual paths; install Docker or Podman, or set DOCKER_HOST", ErrNoEngine)
+		return nil, i18n.Errorf("%w: no socket exists at the usual paths; install Docker or Podman, or set DOCKER_HOST", ErrNoEngine)
 	}
 	var troubles []error
 	for _, h := range hosts {
@@ -160,12 +162,12 @@ func Connect(ctx context.Context, s Discovery, host string) (*Engine, error) {
 		if err == nil {
 			return e, nil
 		}
-		troubles = append(troubles, fmt.Errorf("%s: %w", h, err))
+		troubles = append(troubles, i18n.Errorf("%s: %w", h, err))
 		if errors.Is(err, fs.ErrPermission) {
-			return nil, fmt.Errorf("%w: %s; add the user to the group of the socket, or use a rootless engine", ErrPermission, h)
+			return nil, i18n.Errorf("%w: %s; add the user to the group of the socket, or use a rootless engine", ErrPermission, h)
 		}
 	}
-	return nil, fmt.Errorf("%w: %w", ErrNoEngine, errors.Join(troubles...))
+	return nil, i18n.Errorf("%w: %w", ErrNoEngine, errors.Join(troubles...))
 }
 
 func dial(ctx context.Context, host string) (*Engine, error) {
@@ -211,7 +213,7 @@ func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) 
 	with := client.Filters{}.Add("label", LabelDeployment+"="+deployment)
 	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: with})
 	if err != nil {
-		return nil, fmt.Errorf("look for the containers of %s: %w", deployment, err)
+		return nil, i18n.Errorf("look for the containers of %s: %w", deployment, err)
 	}
 	var names []string
 	for _, c := range found.Items {
@@ -219,21 +221,21 @@ func (e *Engine) Left(ctx context.Context, deployment string) ([]string, error) 
 	}
 	networks, err := e.api.NetworkList(ctx, client.NetworkListOptions{Filters: with})
 	if err != nil {
-		return nil, fmt.Errorf("look for the networks of %s: %w", deployment, err)
+		return nil, i18n.Errorf("look for the networks of %s: %w", deployment, err)
 	}
 	for _, n := range networks.Items {
 		names = append(names, n.Name)
 	}
 	volumes, err := e.api.VolumeList(ctx, client.VolumeListOptions{Filters: with})
 	if err != nil {
-		return nil, fmt.Errorf("look for the volumes of %s: %w", deployment, err)
+		return nil, i18n.Errorf("look for the volumes of %s: %w", deployment, err)
 	}
 	for _, v := range volumes.Items {
 		names = append(names, v.Name)
 	}
 	images, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: with})
 	if err != nil {
-		return nil, fmt.Errorf("look for the images of %s: %w", deployment, err)
+		return nil, i18n.Errorf("look for the images of %s: %w", deployment, err)
 	}
 	for _, i := range images.Items {
 		names = append(names, i.RepoTags...)

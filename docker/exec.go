@@ -10,6 +10,8 @@ import (
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // exec runs a program in a container with a text as its input. It returns the output. If the program fails, the error
@@ -18,7 +20,7 @@ func (e *Engine) exec(ctx context.Context, id, input string, command ...string) 
 	var out bytes.Buffer
 	err := e.execTo(ctx, id, client.ExecCreateOptions{Cmd: command}, input, &out, &out)
 	if _, failed := errors.AsType[exitError](err); failed {
-		err = fmt.Errorf("%w: %s", err, strings.TrimSpace(out.String()))
+		err = i18n.Errorf("%w: %s", err, strings.TrimSpace(out.String()))
 	}
 	return out.String(), err
 }

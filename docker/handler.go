@@ -16,6 +16,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
@@ -228,7 +229,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 func agentPath(name string) (string, error) {
 	path, err := exec.LookPath(name)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errNoAgent, err)
+		return "", i18n.Errorf("%w: %w", errNoAgent, err)
 	}
 	return filepath.Abs(path)
 }

@@ -3,12 +3,12 @@ package docker
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/netip"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -44,7 +44,7 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 		case target.Plug:
 			err = h.plug(ctx, c, with.network, with.aliases)
 		default:
-			err = fmt.Errorf("%s: %w", what, errors.ErrUnsupported)
+			err = i18n.Errorf("%s: %w", what, errors.ErrUnsupported)
 		}
 		return err
 	}))
@@ -139,7 +139,7 @@ func (h *Handler) Slow(ctx context.Context, s target.Spec, factor float64) error
 		}
 		_, err := c.engine.api.ContainerUpdate(ctx, c.ID, client.ContainerUpdateOptions{Resources: &container.Resources{NanoCPUs: share}})
 		if absent(err) { // the container exists, so this call is missing in Podman
-			return fmt.Errorf("%w by this engine", errors.ErrUnsupported)
+			return i18n.Errorf("%w by this engine", errors.ErrUnsupported)
 		}
 		return err
 	}))

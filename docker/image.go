@@ -17,6 +17,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Image describes the image of a machine and how to get it.
@@ -115,10 +116,10 @@ func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again 
 			}
 		}
 		if ctx.Err() != nil {
-			return "", fmt.Errorf("get the image %s: %w", i.Tag, ctx.Err())
+			return "", i18n.Errorf("get the image %s: %w", i.Tag, ctx.Err())
 		}
 		if err != nil {
-			return "", fmt.Errorf("get the image %s: %w", i.Tag, err)
+			return "", i18n.Errorf("get the image %s: %w", i.Tag, err)
 		}
 		return i.Tag, nil
 	}
@@ -138,7 +139,7 @@ func (e *Engine) alone(ctx context.Context, tag string) (done func(), err error)
 		select {
 		case <-other.(chan struct{}):
 		case <-ctx.Done():
-			return nil, fmt.Errorf("wait for the image %s: %w", tag, ctx.Err())
+			return nil, i18n.Errorf("wait for the image %s: %w", tag, ctx.Err())
 		}
 	}
 }
@@ -148,7 +149,7 @@ func (e *Engine) Has(ctx context.Context, tag string) (bool, error) {
 	if _, err := e.api.ImageInspect(ctx, tag); err == nil {
 		return true, nil
 	} else if !absent(err) {
-		return false, fmt.Errorf("look for the image %s: %w", tag, err)
+		return false, i18n.Errorf("look for the image %s: %w", tag, err)
 	}
 	return false, nil
 }
@@ -160,7 +161,7 @@ func (e *Engine) ImageID(ctx context.Context, i Image) (id string, current bool,
 	if absent(err) {
 		return "", false, nil
 	} else if err != nil {
-		return "", false, fmt.Errorf("look for the image %s: %w", i.Tag, err)
+		return "", false, i18n.Errorf("look for the image %s: %w", i.Tag, err)
 	}
 	if i.Foreign() == "" || found.Config == nil || found.Config.Labels[labelBase] == "" { // earlier versions set none
 		return found.ID, true, nil
@@ -180,7 +181,7 @@ func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 		err = e.ImportFrame(ctx, i, progress)
 	}
 	if err != nil {
-		return fmt.Errorf("%w; %w", first, err) // one line: it is the reason of a failure
+		return i18n.Errorf("%w; %w", first, err) // one line: it is the reason of a failure
 	}
 	return nil
 }
@@ -241,7 +242,7 @@ func (e *Engine) pull(ctx context.Context, i Image, progress Progress) error {
 // pullFor is pull for a platform; nil for that of the engine. It uses the logins of the user.
 func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platform, progress Progress) error {
 	if i.Pull == "" {
-		return errors.New("it cannot be pulled, because no registry is known")
+		return i18n.Errorf("it cannot be pulled, because no registry is known")
 	}
 	if _, told := e.pulling.LoadOrStore(i.Pull, true); !told {
 		progress.say("pulling %s", i.Pull)
@@ -249,7 +250,7 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	options := client.ImagePullOptions{RegistryAuth: HostDiscovery().registryAuth(ctx, i.Pull), Platforms: platform}
 	heard, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silence := time.AfterFunc(RegistryIdleTimeout, func() { cancel(fmt.Errorf("the registry sent nothing for %s", RegistryIdleTimeout)) })
+	silence := time.AfterFunc(RegistryIdleTimeout, func() { cancel(i18n.Errorf("the registry sent nothing for %s", RegistryIdleTimeout)) })
 	defer silence.Stop()
 	got, err := e.api.ImagePull(heard, i.Pull, options)
 	if err == nil {
@@ -260,13 +261,13 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 		err = context.Cause(heard)
 	}
 	if err != nil {
-		return fmt.Errorf("pull %s: %w", i.Pull, err)
+		return i18n.Errorf("pull %s: %w", i.Pull, err)
 	}
 	if e.pulling.Delete(i.Pull); i.Pull == i.Tag { // a name with a digest cannot be a tag
 		return nil
 	}
 	if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: i.Pull, Target: i.Tag}); err != nil {
-		return fmt.Errorf("tag %s as %s: %w", i.Pull, i.Tag, err)
+		return i18n.Errorf("tag %s as %s: %w", i.Pull, i.Tag, err)
 	}
 	return nil
 }
@@ -306,10 +307,10 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 	}
 	packages, missing := host.Closure(i.allPackages()...)
 	if slices.ContainsFunc(missing, func(p string) bool { return !slices.Contains(hostimage.Minimal, p) }) {
-		return fmt.Errorf("build an image from this host's packages: %q are missing; install them, or connect this host to a network", missing)
+		return i18n.Errorf("build an image from this host's packages: %q are missing; install them, or connect this host to a network", missing)
 	}
 	if err := host.Finished(packages); err != nil {
-		return fmt.Errorf("build an image from this host's packages: %w", err)
+		return i18n.Errorf("build an image from this host's packages: %w", err)
 	}
 	progress.say("building %s from %d packages of this host", i.Tag, len(packages))
 	if len(missing) > 0 {
@@ -331,7 +332,7 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 		return err
 	}))
 	if err != nil {
-		return fmt.Errorf("import the packages of this host: %w", err)
+		return i18n.Errorf("import the packages of this host: %w", err)
 	}
 	return nil
 }
@@ -374,12 +375,12 @@ func (e *Engine) Forget(ctx context.Context, tag string) error {
 	case absent(err):
 		return nil
 	case err != nil:
-		return fmt.Errorf("remove the image %s: %w", tag, err)
+		return i18n.Errorf("remove the image %s: %w", tag, err)
 	case !labelled && !strings.HasPrefix(tag, "roboconf/"): // an image that was pulled has only our tag
-		return fmt.Errorf("remove the image %s: roboconf did not make it", tag)
+		return i18n.Errorf("remove the image %s: roboconf did not make it", tag)
 	}
 	if _, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{}); err != nil && !absent(err) {
-		return fmt.Errorf("remove the image %s: %w", tag, err)
+		return i18n.Errorf("remove the image %s: %w", tag, err)
 	}
 	return nil
 }

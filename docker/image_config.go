@@ -2,7 +2,6 @@ package docker
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -10,6 +9,9 @@ import (
 
 	"github.com/distribution/reference"
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
+
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
@@ -50,7 +52,7 @@ func FamiliarName(name string) string {
 func (e *Engine) Pinned(ctx context.Context, name string) (string, error) {
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil {
-		return name, fmt.Errorf("inspect the image %s: %w", name, shorten(err))
+		return name, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
 	}
 	named, err := reference.ParseNormalizedNamed(name)
 	if err != nil || strings.Contains(name, "@") {
@@ -68,7 +70,7 @@ func (e *Engine) Pinned(ctx context.Context, name string) (string, error) {
 func (e *Engine) Config(ctx context.Context, name string) (ImageConfig, error) {
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil {
-		return ImageConfig{}, fmt.Errorf("inspect the image %s: %w", name, shorten(err))
+		return ImageConfig{}, i18n.Errorf("inspect the image %s: %w", name, shorten(err))
 	}
 	config := ImageConfig{ID: found.ID}
 	if c := found.Config; c != nil {
@@ -114,7 +116,7 @@ func (e *Engine) Pull(ctx context.Context, name, platform string, progress Progr
 func (e *Engine) Find(ctx context.Context, name, platform string) (string, error) {
 	found, err := e.api.ImageInspect(ctx, name)
 	if err != nil && !absent(err) {
-		return "", fmt.Errorf("look for the image %s: %w", name, err)
+		return "", i18n.Errorf("look for the image %s: %w", name, err)
 	}
 	wanted := platformList(platform)
 	if wanted != nil && wanted[0].Architecture != "" && wanted[0].Architecture != found.Architecture {
@@ -127,7 +129,7 @@ func (e *Engine) Find(ctx context.Context, name, platform string) (string, error
 func (e *Engine) Tag(ctx context.Context, id string, tags []string) error {
 	for _, tag := range tags {
 		if _, err := e.api.ImageTag(ctx, client.ImageTagOptions{Source: id, Target: tag}); err != nil {
-			return fmt.Errorf("tag the image as %s: %w", tag, shorten(err))
+			return i18n.Errorf("tag the image as %s: %w", tag, shorten(err))
 		}
 	}
 	return nil
@@ -139,7 +141,7 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
 	repository, _, _ := strings.Cut(prefix, ":")
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("reference", repository)})
 	if err != nil {
-		return fmt.Errorf("list the images %s: %w", repository, err)
+		return i18n.Errorf("list the images %s: %w", repository, err)
 	}
 	var tags []string
 	tagged := map[string]time.Time{}
@@ -164,7 +166,7 @@ func (e *Engine) KeepTags(ctx context.Context, prefix string, most int) error {
 	for _, tag := range tags[:len(tags)-most] {
 		_, err := e.api.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true})
 		if err != nil && !absent(err) && !conflicts(err) {
-			return fmt.Errorf("remove the image %s: %w", tag, err)
+			return i18n.Errorf("remove the image %s: %w", tag, err)
 		}
 	}
 	return nil

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"net/netip"
@@ -19,6 +18,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
@@ -48,7 +48,7 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, s settings) (string, 
 	}
 	return "", &target.Error{
 		Op: "create the machine", Target: Name, Class: target.NotFound,
-		Err: fmt.Errorf("the engine does not have the image %s any more", s.image.Tag), Advice: "apply the files again, which builds it",
+		Err: i18n.Errorf("the engine does not have the image %s any more", s.image.Tag), Advice: "apply the files again, which builds it",
 	}
 }
 

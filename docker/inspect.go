@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -64,7 +65,7 @@ func (e *Engine) memory(ctx context.Context, id string) (int64, error) {
 	defer got.Body.Close()
 	var stats container.StatsResponse
 	if err := json.NewDecoder(got.Body).Decode(&stats); err != nil {
-		return 0, fmt.Errorf("read the memory statistics of the engine: %w", err)
+		return 0, i18n.Errorf("read the memory statistics of the engine: %w", err)
 	}
 	used, spare := stats.MemoryStats.Usage, stats.MemoryStats.Stats["inactive_file"]
 	return int64(used - min(spare, used)), nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/aptconfig"
 	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // install creates an image by installing packages on another one.
@@ -73,7 +74,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	into := client.CopyToContainerOptions{DestinationPath: scratch, Content: bytes.NewReader(archive)}
 	if _, err := w.engine.api.CopyToContainer(ctx, w.id, into); err != nil {
-		return fmt.Errorf("copy the apt settings into a container: %w", err)
+		return i18n.Errorf("copy the apt settings into a container: %w", err)
 	}
 	out := &aptReader{progress: progress}
 	env := append(slices.Clone(way.Env), "RELEASE="+way.Release, "PACKAGES="+strings.Join(i.Packages, " "))
@@ -82,13 +83,13 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
-		return fmt.Errorf("install %s: %w", strings.Join(i.Packages, ", "), out.trouble(err))
+		return i18n.Errorf("install %s: %w", strings.Join(i.Packages, ", "), out.trouble(err))
 	}
 	if err != nil {
-		return fmt.Errorf("install %s: %w", strings.Join(i.Packages, ", "), err)
+		return i18n.Errorf("install %s: %w", strings.Join(i.Packages, ", "), err)
 	}
 	if err := w.boot(ctx); err != nil {
-		return fmt.Errorf("create the folders of %s: %w", strings.Join(i.Packages, ", "), err)
+		return i18n.Errorf("create the folders of %s: %w", strings.Join(i.Packages, ", "), err)
 	}
 	if i.fallback != nil {
 		if changes, err = w.finishFallback(ctx, *i.fallback, progress); err != nil {
@@ -203,7 +204,7 @@ func (a *aptReader) trouble(err error) error {
 	var unknown []string
 	for _, line := range a.problems {
 		if strings.Contains(line, "Failed to fetch") {
-			return fmt.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image save, load)", ErrUnreachable, line)
+			return i18n.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image save, load)", ErrUnreachable, line)
 		}
 		if found := missing.FindStringSubmatch(line); found != nil {
 			unknown = append(unknown, found[1]+found[2])
@@ -211,12 +212,12 @@ func (a *aptReader) trouble(err error) error {
 	}
 	switch {
 	case unknown != nil:
-		return fmt.Errorf("no mirror has the package %s; correct its name", strings.Join(unknown, ", "))
+		return i18n.Errorf("no mirror has the package %s; correct its name", strings.Join(unknown, ", "))
 	case a.problems != nil:
-		return errors.New(strings.Join(a.problems, "; "))
+		return i18n.Errorf(strings.Join(a.problems, "; "))
 	}
 	return err
 }
 
 // ErrUnreachable means that no mirror answered.
-var ErrUnreachable = errors.New("packages cannot be downloaded")
+var ErrUnreachable = i18n.Errorf("packages cannot be downloaded")

@@ -3,8 +3,6 @@ package docker
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
@@ -15,6 +13,8 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/api/types/system"
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Network is the network that the machines of a deployment share.
@@ -50,14 +50,14 @@ func (e *Engine) Network(ctx context.Context, deployment string) (Network, error
 		return Network{}, failureOf("create the network "+name, err)
 	}
 	if there.Network.Labels[LabelDeployment] != deployment {
-		return Network{}, fmt.Errorf("create the network %s: a network with that name exists that does not belong to this deployment; remove or rename it", name)
+		return Network{}, i18n.Errorf("create the network %s: a network with that name exists that does not belong to this deployment; remove or rename it", name)
 	}
 	for _, c := range there.Network.IPAM.Config {
 		if c.Gateway.Is4() {
 			return Network{name, c.Gateway, last(c.Subnet)}, nil
 		}
 	}
-	return Network{}, fmt.Errorf("create the network %s: the engine assigned no gateway", name)
+	return Network{}, i18n.Errorf("create the network %s: the engine assigned no gateway", name)
 }
 
 // createNetwork creates the network twice. The first time the engine chooses a free subnet. The second time that
@@ -103,7 +103,7 @@ func (e *Engine) LacksNames(ctx context.Context, deployment string) bool {
 }
 
 // ErrNetworkStays means that an engine does not remove an unused network.
-var ErrNetworkStays = errors.New("the engine considers the network still in use; it can be removed after a restart of the engine")
+var ErrNetworkStays = i18n.Errorf("the engine considers the network still in use; it can be removed after a restart of the engine")
 
 // RemoveNetwork removes the network of a deployment. It succeeds if the network does not exist.
 func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
@@ -119,7 +119,7 @@ func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	case err == nil, absent(err):
 		return nil
 	case len(there.Network.Containers) == 0 && strings.Contains(err.Error(), "active endpoints"):
-		return fmt.Errorf("remove the network %s: %w", name, ErrNetworkStays)
+		return i18n.Errorf("remove the network %s: %w", name, ErrNetworkStays)
 	}
 	return failureOf("remove the network "+name, err)
 }
@@ -157,7 +157,7 @@ func (e *Engine) Apart(ctx context.Context, n Network) (string, error) {
 		w.away, err = true, nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("listen on the gateway of the network %s: %w", n.Name, err)
+		return "", i18n.Errorf("listen on the gateway of the network %s: %w", n.Name, err)
 	}
 	if w.apart() == "" { // another interface of this host may have the gateway's address, so the engine is asked for its type, which takes Podman a second
 		if w.podman, w.rootless, err = e.kind(ctx); err != nil {

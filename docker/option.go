@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"fmt"
 	"net/netip"
 	"reflect"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 )
 
@@ -74,7 +74,7 @@ func fieldOf(v reflect.Value, name string) reflect.Value {
 func publish(text string) (published, error) {
 	p, err := model.ParsePublishedPort(text)
 	if err != nil {
-		return published{}, fmt.Errorf("must be HOST:CONTAINER such as 8080:80, not %q", text)
+		return published{}, i18n.Errorf("must be HOST:CONTAINER such as 8080:80, not %q", text)
 	}
 	port, _ := network.PortFrom(p.Machine, network.IPProtocol(p.Protocol)) // the protocol is always set
 	at := network.PortBinding{HostIP: p.Address}

@@ -5,13 +5,14 @@ import (
 	"compress/gzip"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Made is an image that Prepare created or that was loaded.
@@ -26,7 +27,7 @@ type Made struct {
 func (e *Engine) Images(ctx context.Context) ([]Made, error) {
 	found, err := e.api.ImageList(ctx, client.ImageListOptions{Filters: client.Filters{}.Add("label", LabelPackages)})
 	if err != nil {
-		return nil, fmt.Errorf("list the images: %w", err)
+		return nil, i18n.Errorf("list the images: %w", err)
 	}
 	list := []Made{}
 	for _, i := range found.Items {
@@ -52,17 +53,17 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress
 		if there, err := e.Has(ctx, tag); err != nil {
 			return err
 		} else if !there {
-			return fmt.Errorf("save the image %s: it does not exist; build it with roboconf image build", tag)
+			return i18n.Errorf("save the image %s: it does not exist; build it with roboconf image build", tag)
 		}
 		if bare, err := e.borrows(ctx, tag); err != nil {
 			return err
 		} else if bare {
-			return fmt.Errorf("save the image %s: %w, so other hosts cannot use it", tag, errBorrowed)
+			return i18n.Errorf("save the image %s: %w, so other hosts cannot use it", tag, errBorrowed)
 		}
 	}
 	got, err := e.api.ImageSave(ctx, tags)
 	if err != nil {
-		return fmt.Errorf("save images: %w", err)
+		return i18n.Errorf("save images: %w", err)
 	}
 	defer got.Close()
 	small, err := gzip.NewWriterLevel(to, gzip.BestSpeed)
@@ -71,7 +72,7 @@ func (e *Engine) Save(ctx context.Context, to io.Writer, tags []string, progress
 	}
 	_, err = io.Copy(small, &counter{from: got, progress: func(mb int64) { progress.say("saving: %d MB", mb) }})
 	if err := errors.Join(err, small.Close()); err != nil {
-		return fmt.Errorf("save images: %w", err)
+		return i18n.Errorf("save images: %w", err)
 	}
 	return nil
 }
@@ -82,19 +83,19 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 	if head, err := plain.Peek(2); err == nil && head[0] == 0x1f && head[1] == 0x8b {
 		wide, err := gzip.NewReader(plain)
 		if err != nil {
-			return nil, fmt.Errorf("read the archive of images: %w", err)
+			return nil, i18n.Errorf("read the archive of images: %w", err)
 		}
 		plain = bufio.NewReader(wide)
 	}
 	if head, err := plain.Peek(262); err != nil || string(head[257:]) != "ustar" {
-		return nil, errors.New("read the archive of images: it is not an archive of images; create one with roboconf image save")
+		return nil, i18n.Errorf("read the archive of images: it is not an archive of images; create one with roboconf image save")
 	}
 	got, err := e.api.ImageLoad(ctx, &counter{
 		from:     plain,
 		progress: func(mb int64) { progress.say("loading: %d MB", mb) },
 	}, client.ImageLoadWithQuiet(true))
 	if err != nil {
-		return nil, fmt.Errorf("load images: %w", err)
+		return nil, i18n.Errorf("load images: %w", err)
 	}
 	defer got.Close()
 	var tags []string
@@ -104,7 +105,7 @@ func (e *Engine) Load(ctx context.Context, from io.Reader, progress Progress) ([
 		}
 	})
 	if err != nil {
-		return nil, fmt.Errorf("load images: %w", err)
+		return nil, i18n.Errorf("load images: %w", err)
 	}
 	return tags, nil
 }

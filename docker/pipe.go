@@ -3,13 +3,14 @@ package docker
 import (
 	"context"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"net"
 	"strings"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // pipe is a connection to the input and output of a program in a container. It works wherever the engine's API can be
@@ -61,7 +62,7 @@ func (p *pipe) Read(b []byte) (int, error) {
 
 func (p *pipe) end(err error) error {
 	if words := strings.TrimSpace(p.problem); words != "" {
-		return fmt.Errorf("%s: %w", words, err)
+		return i18n.Errorf("%s: %w", words, err)
 	}
 	return err
 }

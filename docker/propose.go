@@ -2,10 +2,10 @@ package docker
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -21,7 +21,7 @@ func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Pro
 	}
 	scheme, rest, _ := strings.Cut(q.Value, "://")
 	if rest == "" || !slices.Contains([]string{"unix", "tcp", "ssh", "npipe"}, scheme) {
-		return p, fmt.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q", q.Value)
+		return p, i18n.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q", q.Value)
 	}
 	p.Settings = []target.Setting{{Key: keyEndpoint, Value: q.Value}}
 	return p, nil

@@ -13,6 +13,8 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // RabbitImage returns the image for a RabbitMQ container.
@@ -71,7 +73,7 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 	made := false
 	r.id, r.Address, made, err = e.createRabbit(ctx, name, tag, o)
 	if err != nil {
-		return nil, fmt.Errorf("create the container %s: %w", name, err)
+		return nil, i18n.Errorf("create the container %s: %w", name, err)
 	}
 	undo := r.Stop // its data are still needed
 	if made {
@@ -79,10 +81,10 @@ func (e *Engine) RunRabbit(ctx context.Context, o RabbitOptions) (*Rabbit, error
 	}
 	o.Progress.say("starting RabbitMQ in the container %s", name)
 	if _, err := e.api.ContainerStart(ctx, r.id, client.ContainerStartOptions{}); err != nil {
-		return nil, errors.Join(fmt.Errorf("start the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
+		return nil, errors.Join(i18n.Errorf("start the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
 	}
 	if err := r.await(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("wait for RabbitMQ in the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
+		return nil, errors.Join(i18n.Errorf("wait for RabbitMQ in the container %s: %w", name, err), undo(context.WithoutCancel(ctx)))
 	}
 	return r, nil
 }
@@ -93,7 +95,7 @@ func (e *Engine) createRabbit(ctx context.Context, name, tag string, o RabbitOpt
 	port, _ := network.PortFrom(amqpPort, network.TCP)
 	if there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{}); err == nil {
 		if there.Container.Config.Labels[LabelDeployment] != o.Deployment {
-			return "", "", false, errors.New("a container with that name exists that does not belong to this deployment; remove or rename it")
+			return "", "", false, i18n.Errorf("a container with that name exists that does not belong to this deployment; remove or rename it")
 		}
 		for _, bound := range there.Container.HostConfig.PortBindings {
 			address = net.JoinHostPort(bound[0].HostIP.String(), bound[0].HostPort)
@@ -127,7 +129,7 @@ func freePort(ctx context.Context, at netip.Addr) (netip.AddrPort, error) {
 	}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(at, 0).String())
 	if err != nil {
-		return netip.AddrPort{}, fmt.Errorf("find a free port: %w", err)
+		return netip.AddrPort{}, i18n.Errorf("find a free port: %w", err)
 	}
 	return netip.MustParseAddrPort(l.Addr().String()), l.Close()
 }
@@ -144,17 +146,17 @@ func (r *Rabbit) await(ctx context.Context) error {
 			return nil
 		}
 		if errors.Is(err, errStopped) {
-			return fmt.Errorf("%w; its last output:\n%s", err, r.lastOutput(ctx))
+			return i18n.Errorf("%w; its last output:\n%s", err, r.lastOutput(ctx))
 		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return fmt.Errorf("%w; its last output:\n%s", err, r.lastOutput(context.WithoutCancel(ctx)))
+			return i18n.Errorf("%w; its last output:\n%s", err, r.lastOutput(context.WithoutCancel(ctx)))
 		}
 	}
 }
 
-var errStopped = errors.New("the container stopped")
+var errStopped = i18n.Errorf("the container stopped")
 
 func (r *Rabbit) look(ctx context.Context) error {
 	got, err := r.engine.api.ContainerInspect(ctx, r.id, client.ContainerInspectOptions{})
@@ -198,7 +200,7 @@ func (r *Rabbit) lastOutput(ctx context.Context) string {
 // Restart restarts the server with the same data and address.
 func (r *Rabbit) Restart(ctx context.Context) error {
 	if _, err := r.engine.api.ContainerRestart(ctx, r.id, client.ContainerRestartOptions{}); err != nil {
-		return fmt.Errorf("restart RabbitMQ: %w", err)
+		return i18n.Errorf("restart RabbitMQ: %w", err)
 	}
 	return r.await(ctx)
 }
@@ -206,7 +208,7 @@ func (r *Rabbit) Restart(ctx context.Context) error {
 // Stop stops the server. Its data stay; RunRabbit starts it again with the same address.
 func (r *Rabbit) Stop(ctx context.Context) error {
 	if _, err := r.engine.api.ContainerStop(ctx, r.id, client.ContainerStopOptions{}); err != nil && !absent(err) {
-		return fmt.Errorf("stop the container of RabbitMQ: %w", err)
+		return i18n.Errorf("stop the container of RabbitMQ: %w", err)
 	}
 	return nil
 }
@@ -219,7 +221,7 @@ func (e *Engine) RemoveRabbit(ctx context.Context, deployment string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look for the container %s: %w", name, err)
+		return i18n.Errorf("look for the container %s: %w", name, err)
 	}
 	return (&Rabbit{engine: e, id: there.Container.ID}).Destroy(ctx)
 }
@@ -228,7 +230,7 @@ func (e *Engine) RemoveRabbit(ctx context.Context, deployment string) error {
 func (r *Rabbit) Destroy(ctx context.Context) error {
 	_, err := r.engine.api.ContainerRemove(ctx, r.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	if err != nil && !absent(err) {
-		return fmt.Errorf("remove the container of RabbitMQ: %w", err)
+		return i18n.Errorf("remove the container of RabbitMQ: %w", err)
 	}
 	return nil
 }

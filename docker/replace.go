@@ -19,6 +19,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -73,12 +74,12 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 		text, _ := json.Marshal(volumes) // texts can be encoded
 		err := errors.Join(h.saveData(ctx, c), atomicfile.Write(h.keptFile(c.key, volumesSuffix), text, 0o600))
 		if err != nil {
-			return fmt.Errorf("keep the data for the next machine: %w", err)
+			return i18n.Errorf("keep the data for the next machine: %w", err)
 		}
 	}
 	defer h.lockWritten(c)()
 	if err := c.saveWritten(ctx); err != nil {
-		return fmt.Errorf("keep the files that its program wrote: %w", err)
+		return i18n.Errorf("keep the files that its program wrote: %w", err)
 	}
 	h.step("remove the container")
 	if err := c.engine.removeContainer(ctx, c.ID, !replaced); err != nil {

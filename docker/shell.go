@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
@@ -102,7 +103,7 @@ func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []s
 		return "/root", nil, err
 	}
 	if _, err = e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: "/bin/sh"}); absent(err) {
-		err = errors.New("its image has no /bin/sh")
+		err = i18n.Errorf("its image has no /bin/sh")
 		return "", nil, &target.Error{Op: "open a shell", Target: Name, Class: target.Invalid, Err: err}
 	}
 	return "", program.EnvOf(got.Container.Config.Env), err

@@ -6,8 +6,6 @@ import (
 	"crypto/sha256"
 	"debug/elf"
 	"encoding/hex"
-	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/netip"
@@ -21,6 +19,8 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // SidecarDir is the folder in a sidecar container whose content survives the container.
@@ -51,7 +51,7 @@ func (e *Engine) RunSidecar(ctx context.Context, o SidecarOptions) (*Sidecar, er
 	name := sidecarName(o.Deployment)
 	b, err := e.runSidecar(ctx, name, o)
 	if err != nil {
-		return nil, fmt.Errorf("run %s in the container %s: %w", filepath.Base(o.Program[0]), name, shorten(err))
+		return nil, i18n.Errorf("run %s in the container %s: %w", filepath.Base(o.Program[0]), name, shorten(err))
 	}
 	return b, nil
 }
@@ -76,7 +76,7 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 		err = b.create(ctx, alone, n.Name, o)
 	case err != nil:
 	case there.Container.Config.Labels[LabelDeployment] != o.Deployment:
-		err = errors.New("a container with that name exists that does not belong to this deployment; remove or rename it")
+		err = i18n.Errorf("a container with that name exists that does not belong to this deployment; remove or rename it")
 	case there.Container.Config.Labels[labelProgram] != alone.sum, there.Container.State.Status == container.StateCreated: // the latter never ran
 		if err = e.remove(ctx, there.Container.ID); err == nil || absent(err) {
 			err = b.create(ctx, alone, n.Name, o)
@@ -133,7 +133,7 @@ func (b *Sidecar) Start(ctx context.Context, args []string) (net.Conn, error) {
 // Stop stops the program. Its data stay; RunSidecar starts it again.
 func (b *Sidecar) Stop(ctx context.Context) error {
 	if _, err := b.engine.api.ContainerStop(ctx, b.Name, client.ContainerStopOptions{}); err != nil && !absent(err) {
-		return fmt.Errorf("stop the container %s: %w", b.Name, shorten(err))
+		return i18n.Errorf("stop the container %s: %w", b.Name, shorten(err))
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func (e *Engine) RemoveBeside(ctx context.Context, deployment string) error {
 		err = e.Forget(ctx, besideImage(deployment))
 	}
 	if err != nil && !absent(err) {
-		return fmt.Errorf("remove the container %s with its data: %w", name, err)
+		return i18n.Errorf("remove the container %s with its data: %w", name, err)
 	}
 	return nil
 }
@@ -182,14 +182,14 @@ func standalone(file string) (static, error) {
 	defer f.Close()
 	parts, err := elf.NewFile(f)
 	if err != nil {
-		return static{}, fmt.Errorf("%s is not a Linux program: %w; use roboconf on Linux, or --machines processes", file, err)
+		return static{}, i18n.Errorf("%s is not a Linux program: %w; use roboconf on Linux, or --machines processes", file, err)
 	}
 	if slices.ContainsFunc(parts.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
-		return static{}, fmt.Errorf("%s is dynamically linked, but the container has no libraries; build it with CGO_ENABLED=0 (as make build does)", file)
+		return static{}, i18n.Errorf("%s is dynamically linked, but the container has no libraries; build it with CGO_ENABLED=0 (as make build does)", file)
 	}
 	h := sha256.New()
 	if _, err := io.Copy(h, io.NewSectionReader(f, 0, 1<<62)); err != nil {
-		return static{}, fmt.Errorf("read %s: %w", file, err)
+		return static{}, i18n.Errorf("read %s: %w", file, err)
 	}
 	return static{file, hex.EncodeToString(h.Sum(nil)[:12]), parts.Machine}, nil
 }
@@ -199,7 +199,7 @@ func standalone(file string) (static, error) {
 func (p static) suits(engine string) error {
 	known := map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}
 	if wanted, is := known[engine]; is && wanted != p.of {
-		return fmt.Errorf("the program is for another processor than that of the engine (%s); use a roboconf for that processor", engine)
+		return i18n.Errorf("the program is for another processor than that of the engine (%s); use a roboconf for that processor", engine)
 	}
 	return nil
 }

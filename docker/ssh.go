@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/url"
@@ -14,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // sshCommand returns the command that connects to the engine at ssh://[USER@]HOST[:PORT][/SOCKET], like the docker
@@ -25,7 +26,7 @@ func sshCommand(address string) ([]string, error) {
 		return nil, err
 	}
 	if _, secret := u.User.Password(); secret || u.Hostname() == "" || u.RawQuery != "" || u.Fragment != "" {
-		return nil, errors.New("the address of an engine over SSH must be ssh://[USER@]HOST[:PORT], without a password")
+		return nil, i18n.Errorf("the address of an engine over SSH must be ssh://[USER@]HOST[:PORT], without a password")
 	}
 	command := []string{"ssh", "-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"}
 	if u.User != nil {
@@ -104,7 +105,7 @@ func (c *commandConn) Write(b []byte) (int, error) {
 // explain returns the standard error of a program that failed, or err if there is none. The program must have ended.
 func (c *commandConn) explain(err error) error {
 	if words := strings.TrimSpace(c.invalid.String()); words != "" && !c.program.ProcessState.Success() {
-		return fmt.Errorf("%s: %s", c.program.Args[0], words)
+		return i18n.Errorf("%s: %s", c.program.Args[0], words)
 	}
 	return err
 }

@@ -3,8 +3,6 @@ package docker
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -48,10 +47,10 @@ func (e *Engine) keepAll(ctx context.Context, key target.Key, all []kept) ([]mou
 		labels := map[string]string{labelData: key.Domain, LabelApp: key.App, LabelScope: key.Scope, labelFolder: k.folder, LabelRole: "data"}
 		made, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: name, Labels: labels})
 		if err == nil && made.Volume.Labels[labelData] != key.Domain {
-			err = errors.New("a volume with that name exists that does not belong to the machine; remove or rename it")
+			err = i18n.Errorf("a volume with that name exists that does not belong to the machine; remove or rename it")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("keep %s in the volume %s: %w", k.folder, name, err)
+			return nil, i18n.Errorf("keep %s in the volume %s: %w", k.folder, name, err)
 		}
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: name, Target: k.folder})
 	}
@@ -76,7 +75,7 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 	}
 	found, err := e.api.VolumeList(ctx, client.VolumeListOptions{Filters: client.Filters{}.Add("label", label)})
 	if err != nil {
-		return nil, fmt.Errorf("list the volumes: %w", err)
+		return nil, i18n.Errorf("list the volumes: %w", err)
 	}
 	list := []Volume{}
 	for _, v := range found.Items {
@@ -133,16 +132,16 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan
 func (e *Engine) RemoveVolume(ctx context.Context, name string) error {
 	there, err := e.api.VolumeInspect(ctx, name, client.VolumeInspectOptions{})
 	if err == nil && there.Volume.Labels[labelData] == "" {
-		err = errors.New("it does not belong to a machine")
+		err = i18n.Errorf("it does not belong to a machine")
 	}
 	if err == nil {
 		_, err = e.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
 	}
 	switch {
 	case errdefs.IsConflict(err):
-		return fmt.Errorf("remove the volume %s: a machine uses it; undeploy its application first", name)
+		return i18n.Errorf("remove the volume %s: a machine uses it; undeploy its application first", name)
 	case err != nil:
-		return fmt.Errorf("remove the volume %s: %w", name, shorten(err))
+		return i18n.Errorf("remove the volume %s: %w", name, shorten(err))
 	}
 	return nil
 }

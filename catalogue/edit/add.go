@@ -3,7 +3,6 @@ package edit
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"path"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/source"
@@ -41,11 +41,11 @@ func (d *Draft) Add(ctx context.Context, s Service) error {
 	}
 	example := p.Example()
 	if example.Binding == "" && len(s.For) > 0 {
-		return fmt.Errorf("%s has no bindings, so it cannot be for %s; see: roboconf packages show %[1]s", p.Name, s.For[0])
+		return i18n.Errorf("%s has no bindings, so it cannot be for %s; see: roboconf packages show %[1]s", p.Name, s.For[0])
 	}
 	if example.Machine == "" {
 		if s.On != "" || s.As != "" {
-			return fmt.Errorf("%s has no server for a machine; see: roboconf packages show %[1]s", p.Name)
+			return i18n.Errorf("%s has no server for a machine; see: roboconf packages show %[1]s", p.Name)
 		}
 		d.note("%s %s; how to use it: roboconf packages show %[1]s", p.Name, p.Version)
 		return nil
@@ -86,7 +86,7 @@ func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Servic
 		inside = model.Parent(example.Binding)
 	}
 	if s.On != "" && s.As != "" {
-		return "", fmt.Errorf("a server is either on the machine %s, or on a new one named %s", s.On, s.As)
+		return "", i18n.Errorf("a server is either on the machine %s, or on a new one named %s", s.On, s.As)
 	}
 	below := path.Join("/", s.On, s.As)
 	for _, at := range d.instancesOf(example.Instance(inside).Component) {
@@ -97,7 +97,7 @@ func (d *Draft) server(p *catalogue.Package, example catalogue.Example, s Servic
 	if example.Binding != "" {
 		edits, err := refactor.Delete(example.Result, example.Binding)
 		if err != nil {
-			return "", fmt.Errorf("%s of %s: %w", packages.ExampleFile, p.Name, err)
+			return "", i18n.Errorf("%s of %s: %w", packages.ExampleFile, p.Name, err)
 		}
 		example = example.With(edits)
 	}
@@ -158,7 +158,7 @@ func (d *Draft) addMachine(example catalogue.Example, s Service) (moves, error) 
 	root := example.Instance(example.Machine)
 	name := d.freeName("", cmp.Or(s.As, root.Name))
 	if s.As != "" && (name != s.As || !model.IsID(name)) {
-		return nil, fmt.Errorf("a new machine cannot be named %q: it needs a free name of letters, digits, _ and -", s.As)
+		return nil, i18n.Errorf("a new machine cannot be named %q: it needs a free name of letters, digits, _ and -", s.As)
 	}
 	component, err := d.machineType(componentsOn(root))
 	if err != nil {

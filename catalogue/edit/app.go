@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 )
@@ -114,11 +115,11 @@ func (d *Draft) nameApp(a *App) error {
 	a.Name = cmp.Or(a.Name, camel(d.Model().App.Descriptor.Name))
 	switch c := g.Component(a.Name); {
 	case !model.IsTypeName(a.Name):
-		return fmt.Errorf("%q cannot be the name of a component: write letters, digits, _ and -, such as Shop", a.Name)
+		return i18n.Errorf("%q cannot be the name of a component: write letters, digits, _ and -, such as Shop", a.Name)
 	case g.Facet(a.Name) != nil, c != nil && d.formOf(a.Name) == "":
-		return fmt.Errorf("the graph has a type %s already; choose another name: roboconf add app NAME", a.Name)
+		return i18n.Errorf("the graph has a type %s already; choose another name: roboconf add app NAME", a.Name)
 	case a.Count < 0 || a.Count > 1000:
-		return fmt.Errorf("%d is no number of web processes; write one from 1 to 1000", a.Count)
+		return i18n.Errorf("%d is no number of web processes; write one from 1 to 1000", a.Count)
 	}
 	return nil
 }
@@ -150,7 +151,7 @@ func (d *Draft) checkSource(p *program, named bool) error {
 	case named:
 		d.caution("%s will run the folder %s in place of %s", p.Name, p.Source, before)
 	default:
-		return fmt.Errorf("%s runs the folder %s already; give another application its own name: roboconf add app NAME",
+		return i18n.Errorf("%s runs the folder %s already; give another application its own name: roboconf add app NAME",
 			p.Name, before)
 	}
 	return nil
@@ -277,7 +278,7 @@ func (d *Draft) addBalancer(ctx context.Context, name string) error {
 	}
 	if !slices.ContainsFunc(d.graph().Components(), d.balances) {
 		// A type of the application with the same name hides that of the package.
-		return cmp.Or(d.verify(), fmt.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer))
+		return cmp.Or(d.verify(), i18n.Errorf("%s is no balancer; choose haproxy, nginx or %s", name, NoBalancer))
 	}
 	return nil
 }

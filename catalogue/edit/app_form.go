@@ -2,8 +2,6 @@ package edit
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -11,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/all"
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/properties"
 )
 
@@ -90,12 +89,12 @@ func (p *program) chooseForm() Form {
 func (p *program) checkForm() error {
 	switch {
 	case p.Form != SourceForm && p.Form != ImageForm:
-		return fmt.Errorf("there is no form %s; choose %s or %s", p.Form, SourceForm, ImageForm)
+		return i18n.Errorf("there is no form %s; choose %s or %s", p.Form, SourceForm, ImageForm)
 	case p.Form == ImageForm && len(p.Packages) > 0:
-		return errors.New("an image gets Debian packages from its Dockerfile; " +
+		return i18n.Errorf("an image gets Debian packages from its Dockerfile; " +
 			"list them in an Aptfile, or use --form source")
 	case p.Form == SourceForm && p.Start+p.Program != "":
-		return errors.New("the source form runs the lines of its Procfile; " +
+		return i18n.Errorf("the source form runs the lines of its Procfile; " +
 			"write the command there, or use --form image")
 	}
 	return nil

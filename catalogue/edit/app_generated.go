@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/merge"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
@@ -65,11 +66,11 @@ func readGenerated(fsys fs.FS, app string) (g generated, err error) {
 	}
 	switch err = json.Unmarshal(data, &g); {
 	case g.Format > generatedFormat:
-		return g, fmt.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
+		return g, i18n.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
 			file, g.Format, generatedFormat)
 	case err != nil || g.Format < 1 || g.Source == "":
-		return g, fmt.Errorf("read %s: %w; restore it from version control",
-			file, cmp.Or(err, errors.New("it is incomplete")))
+		return g, i18n.Errorf("read %s: %w; restore it from version control",
+			file, cmp.Or(err, i18n.Errorf("it is incomplete")))
 	}
 	return g, nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"path/filepath"
@@ -18,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect/all"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
@@ -72,19 +72,19 @@ func (p *program) forImage() (*compose.Program, error) {
 	_, noStart := errors.AsType[*detect.NoStartError](p.failure)
 	switch {
 	case p.dockerfile != "" && p.Start+p.Program != "":
-		return nil, fmt.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself",
+		return nil, i18n.Errorf("--start and --app are for a generated Dockerfile; %s names its command itself",
 			p.dockerfile)
 	case p.dockerfile != "":
 		p.project = detect.NewProject(p.fsys, p.project.Files, detect.Choices{})
 		p.description = detect.Services(all.Languages(), p.project)
 	case noStart:
-		return nil, fmt.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.failure)
+		return nil, i18n.Errorf("%w; name the command with --start, or in a Procfile as web: COMMAND", p.failure)
 	case p.failure != nil:
-		return nil, fmt.Errorf("build an image of %s: %s", p.dir, p.ownCommands(p.failure.Error()))
+		return nil, i18n.Errorf("build an image of %s: %s", p.dir, p.ownCommands(p.failure.Error()))
 	case p.description == nil && p.processes == nil:
-		return nil, fmt.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
+		return nil, i18n.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
 	case p.description == nil:
-		return nil, fmt.Errorf("%s has no program in a known language; "+
+		return nil, i18n.Errorf("%s has no program in a known language; "+
 			"write a Dockerfile there, or use --form source", p.Source)
 	}
 	own := *p.description

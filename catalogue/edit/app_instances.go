@@ -1,13 +1,13 @@
 package edit
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 )
 
@@ -18,11 +18,11 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 			return err
 		}
 	} else if have := len(d.instancesOf(p.component(web))); p.Count > 0 && p.Count != have {
-		return fmt.Errorf("%s has %d web processes already; change count: in its instances file", p.Name, have)
+		return i18n.Errorf("%s has %d web processes already; change count: in its instances file", p.Name, have)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.Cron)) {
 		if !slices.Contains(added, name) {
-			return fmt.Errorf("%s is a task already; change its times in scheduler/", p.component(name))
+			return i18n.Errorf("%s is a task already; change its times in scheduler/", p.component(name))
 		}
 	}
 	for _, name := range added {
@@ -100,7 +100,7 @@ func (d *Draft) appMachine(p *program, process string, count int) (string, error
 	if at := slices.IndexFunc(after, func(path string) bool { return !slices.Contains(before, path) }); at >= 0 {
 		return after[at], nil
 	}
-	return "", fmt.Errorf("the machine %s cannot be added: %w", name, d.verify())
+	return "", i18n.Errorf("the machine %s cannot be added: %w", name, d.verify())
 }
 
 // chosenMachine returns the path of App.On, and lets it hold a component.
@@ -116,10 +116,10 @@ func (d *Draft) chosenMachine(p *program, holds string) (string, error) {
 	switch {
 	case p.Form != ImageForm:
 	case other >= 0:
-		return "", fmt.Errorf("%s has %s, and each new image of %s would replace that machine; leave out --on, "+
+		return "", i18n.Errorf("%s has %s, and each new image of %s would replace that machine; leave out --on, "+
 			"or use --form source", on, machine.Children[other].Component, p.Name)
 	case p.Count > 1:
-		return "", errors.New("the web processes of an image have one port, so they cannot share a machine; " +
+		return "", i18n.Errorf("the web processes of an image have one port, so they cannot share a machine; " +
 			"leave out --on or --count, or use --form source")
 	}
 	return on, d.allow(g.Component(machine.Component), []string{holds})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/detect/all"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/cron"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
@@ -105,7 +105,7 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 	case p.Form == ImageForm:
 		err = d.convert(ctx, p)
 	case p.processes == nil:
-		err = fmt.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
+		err = i18n.Errorf("%s has no Procfile; write one with a line such as web: python3 app.py", p.Source)
 	default:
 		d.note("%s: %s", path.Join(p.Source, procfile), strings.Join(p.names(), ", "))
 	}
@@ -157,14 +157,14 @@ func (p *program) checkOptions() error {
 	tasks := slices.DeleteFunc(p.names(), func(name string) bool { return name == web || name == release })
 	for _, name := range slices.Sorted(maps.Keys(p.Cron)) {
 		if !slices.Contains(tasks, name) {
-			return fmt.Errorf("%s has no task %s that could run at certain times%s", file, name, choices(name, tasks))
+			return i18n.Errorf("%s has no task %s that could run at certain times%s", file, name, choices(name, tasks))
 		}
 		if _, err := cron.Parse(p.Cron[name], ""); err != nil {
-			return fmt.Errorf("the times of %s: %w", name, err)
+			return i18n.Errorf("the times of %s: %w", name, err)
 		}
 	}
 	if p.Count > 1 && !p.has(web) {
-		return fmt.Errorf("the count is that of web processes, and %s has no line web", file)
+		return i18n.Errorf("the count is that of web processes, and %s has no line web", file)
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (d *Draft) findSource(p *program) (err error) {
 	}
 	from := filepath.FromSlash(cmp.Or(p.Source, d.Sources()[p.Name], d.UsualSource()))
 	if from == "" {
-		return errors.New("the application has no Procfile and no program, also not in src; " +
+		return i18n.Errorf("the application has no Procfile and no program, also not in src; " +
 			"name its folder with --source")
 	}
 	if !filepath.IsAbs(from) {
@@ -184,7 +184,7 @@ func (d *Draft) findSource(p *program) (err error) {
 	}
 	info, err := os.Stat(from)
 	if err != nil {
-		return fmt.Errorf("there is no folder %s", from)
+		return i18n.Errorf("there is no folder %s", from)
 	} else if !info.IsDir() { // such as its Procfile
 		from = filepath.Dir(from)
 	}
@@ -197,7 +197,7 @@ func (d *Draft) findSource(p *program) (err error) {
 	}
 	p.Source, p.fsys = filepath.ToSlash(inside), os.DirFS(p.dir)
 	if first, _, _ := strings.Cut(p.Source, "/"); load.OutsideSource(first) {
-		return fmt.Errorf("%s belongs to the model; move the source to a folder of its own, such as src", first)
+		return i18n.Errorf("%s belongs to the model; move the source to a folder of its own, such as src", first)
 	}
 	if name := compose.FindDockerfile(p.dir); name != "" {
 		p.dockerfile = filepath.Join(p.dir, name)

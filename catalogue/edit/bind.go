@@ -1,12 +1,12 @@
 package edit
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/source"
@@ -27,7 +27,7 @@ func (d *Draft) bindAll(p *catalogue.Package, example catalogue.Example, server 
 	g := d.graph()
 	c := g.Component(example.Instance(example.Binding).Component)
 	if c == nil {
-		return fmt.Errorf("the example of %s has a binding whose component is missing", p.Name)
+		return i18n.Errorf("the example of %s has a binding whose component is missing", p.Name)
 	}
 	b := binder{Draft: d, example: example, server: server}
 	for _, f := range catalogue.ServiceFacets(g, c) {
@@ -107,7 +107,7 @@ func (d *Draft) consumer(name string) (*model.Component, error) {
 			known = append(known, c.Name)
 		}
 	}
-	return nil, fmt.Errorf("there is no software component %s%s", name, choices(name, known))
+	return nil, i18n.Errorf("there is no software component %s%s", name, choices(name, known))
 }
 
 // bind gives a consumer a binding and the import for it, in place of a binding elsewhere.
@@ -178,12 +178,12 @@ func (b binder) unbind(path string, c *model.Component) error {
 	at := slices.IndexFunc(used, func(n bind.Need) bool { return !slices.Contains(b.prefixes, n.Prefix) })
 	switch {
 	case at >= 0:
-		return fmt.Errorf("%s imports %s from %s, which %s does not provide; let it import only %s.* first",
+		return i18n.Errorf("%s imports %s from %s, which %s does not provide; let it import only %s.* first",
 			c.Name, used[at].Prefix, path, b.server, b.prefixes[0])
 	case len(consumers) == 0:
-		return fmt.Errorf("%s would also get %s from %s; name its consumers in the property for there first", c.Name, b.prefixes[0], path)
+		return i18n.Errorf("%s would also get %s from %s; name its consumers in the property for there first", c.Name, b.prefixes[0], path)
 	case !slices.Contains(consumers, c.Name):
-		return fmt.Errorf("%s gets %s from %s, which is for %s; name that type instead",
+		return i18n.Errorf("%s gets %s from %s, which is for %s; name that type instead",
 			c.Name, b.prefixes[0], path, strings.Join(consumers, ", "))
 	}
 	b.caution("%s leaves %s; its data stay there, and are not copied", c.Name, path)

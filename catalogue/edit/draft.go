@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -50,12 +51,12 @@ func read(dir string) (*Draft, error) {
 	d.before, d.problems = check.Dir(d.files, load.Options{})
 	if d.before.Recipe || !d.before.HasGraph {
 		if FindManifest(d.files, false) != "" {
-			return nil, fmt.Errorf("%s is a project without a model; run there: roboconf init", dir)
+			return nil, i18n.Errorf("%s is a project without a model; run there: roboconf init", dir)
 		}
-		return nil, fmt.Errorf("%s is no application; create one with: roboconf new NAME", dir)
+		return nil, i18n.Errorf("%s is no application; create one with: roboconf new NAME", dir)
 	}
 	if d.before.Broken || d.before.Unsettled {
-		return nil, fmt.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))
+		return nil, i18n.Errorf("the files have mistakes; correct them first:\n%s", describe(severe(d.problems)))
 	}
 	text, _, err := textfile.Read(d.files, packages.LockFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -123,7 +124,7 @@ func (d *Draft) apply(edits []source.Edit, err error) error {
 	}
 	name := edits[0].Place.File
 	if p := d.Model().PackageOf(name); p != nil {
-		return fmt.Errorf("that would change %s of the package %s; extend its component, and name that one", name, p.Name)
+		return i18n.Errorf("that would change %s of the package %s; extend its component, and name that one", name, p.Name)
 	}
 	d.setText(name, source.Apply(d.text(name), edits))
 	return nil
@@ -166,7 +167,7 @@ func (d *Draft) verify() error {
 		})
 	})
 	if len(found) > 0 {
-		return fmt.Errorf("nothing was written, because the application would have mistakes:\n%s", describe(found))
+		return i18n.Errorf("nothing was written, because the application would have mistakes:\n%s", describe(found))
 	}
 	return nil
 }

@@ -1,13 +1,13 @@
 package edit
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/near"
@@ -85,11 +85,11 @@ func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 		}
 	}
 	if !slices.Contains(machines, at) {
-		return "", nil, fmt.Errorf("there is no machine %s%s", at, choices(at, machines))
+		return "", nil, i18n.Errorf("there is no machine %s%s", at, choices(at, machines))
 	}
 	i := model.Find(d.Model().App.Instances, at)
 	if i.Count > 1 {
-		return "", nil, fmt.Errorf("%s is one of %d copies, which would all get it; choose another machine", at, i.Count)
+		return "", nil, i18n.Errorf("%s is one of %d copies, which would all get it; choose another machine", at, i.Count)
 	}
 	return at, i, nil
 }

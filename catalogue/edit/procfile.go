@@ -1,12 +1,12 @@
 package edit
 
 import (
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -20,18 +20,18 @@ type process struct{ name, command string }
 func parseProcfile(file, text string) (list []process, err error) {
 	for _, e := range packages.ParseProcfile(text) {
 		if camel(e.Name) == "" {
-			return nil, fmt.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py", file, e.Line)
+			return nil, i18n.Errorf("%s:%d is no process; write NAME: COMMAND, such as web: python3 app.py", file, e.Line)
 		}
 		if slices.ContainsFunc(list, func(p process) bool { return strings.EqualFold(camel(p.name), camel(e.Name)) }) {
-			return nil, fmt.Errorf("%s:%d: the process %s is there already", file, e.Line, e.Name)
+			return nil, i18n.Errorf("%s:%d: the process %s is there already", file, e.Line, e.Name)
 		}
 		if lower := strings.ToLower(e.Name); e.Name != lower && (lower == web || lower == release) {
-			return nil, fmt.Errorf("%s:%d: write %s in small letters", file, e.Line, e.Name)
+			return nil, i18n.Errorf("%s:%d: write %s in small letters", file, e.Line, e.Name)
 		}
 		list = append(list, process{e.Name, e.Command})
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("%s has no process; write one, such as web: python3 app.py", file)
+		return nil, i18n.Errorf("%s has no process; write one, such as web: python3 app.py", file)
 	}
 	return list, nil
 }
@@ -50,10 +50,10 @@ func readProcfile(fsys fs.FS, dir string) ([]process, error) {
 	file := path.Join(dir, procfile)
 	text, form, err := textfile.Read(fsys, procfile)
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", file, err)
+		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
 	if form.OldMac || form.Encoding != textfile.UTF8 && form.Encoding != textfile.Windows1252 {
-		return nil, fmt.Errorf("a shell cannot read %s; save it as UTF-8 with usual line ends", file)
+		return nil, i18n.Errorf("a shell cannot read %s; save it as UTF-8 with usual line ends", file)
 	}
 	return parseProcfile(file, text)
 }
@@ -63,7 +63,7 @@ func misnamedProcfile(fsys fs.FS, dir string) error {
 	entries, _ := fs.ReadDir(fsys, ".") // a folder that cannot be read has none
 	for _, e := range entries {
 		if strings.EqualFold(stemOf(e.Name()), procfile) {
-			return fmt.Errorf("%s has a file %s; rename it to %s", dir, e.Name(), procfile)
+			return i18n.Errorf("%s has a file %s; rename it to %s", dir, e.Name(), procfile)
 		}
 	}
 	return nil

@@ -1,13 +1,13 @@
 package edit
 
 import (
-	"fmt"
 	"iter"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/packages"
@@ -20,7 +20,7 @@ func (d *Draft) Remove(name string) error {
 		return err
 	}
 	if by := d.requiredBy(name, name); by != "" {
-		return fmt.Errorf("the application needs %s%s; remove that one first", name, by)
+		return i18n.Errorf("the application needs %s%s; remove that one first", name, by)
 	}
 	if p != nil {
 		var own []string

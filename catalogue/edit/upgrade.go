@@ -2,13 +2,13 @@ package edit
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
@@ -51,7 +51,7 @@ func (d *Draft) locked(name string) (packages.Locked, error) {
 	for _, l := range d.lock {
 		names = append(names, l.Name)
 	}
-	return l, fmt.Errorf("%s has no package %s%s", packages.LockFile, name, choices(name, names))
+	return l, i18n.Errorf("%s has no package %s%s", packages.LockFile, name, choices(name, names))
 }
 
 func (d *Draft) upgrade(ctx context.Context, ref catalogue.Ref) error {
@@ -120,7 +120,7 @@ func (d *Draft) Restore(ctx context.Context, name string) error {
 	}
 	dir := path.Join(packages.Dir, name)
 	if p.Version != l.Version {
-		return fmt.Errorf("%s has %s %s now, not %s; restore %s from version control, or delete it and run: "+
+		return i18n.Errorf("%s has %s %s now, not %s; restore %s from version control, or delete it and run: "+
 			"roboconf packages upgrade %[2]s", l.Source, name, p.Version, l.Version, dir)
 	}
 	if p.Sum != l.Sum {

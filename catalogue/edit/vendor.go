@@ -7,6 +7,7 @@ import (
 	"path"
 
 	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/packages"
 )
 
@@ -28,12 +29,12 @@ func (d *Draft) setLock(lock packages.Lock) {
 func (d *Draft) Package(name string) (*catalogue.Package, error) {
 	have := d.Model().Package(name)
 	if have == nil {
-		return nil, fmt.Errorf("the application has no package %s; roboconf packages lists them", name)
+		return nil, i18n.Errorf("the application has no package %s; roboconf packages lists them", name)
 	}
 	fsys, _ := fs.Sub(d.files, have.Dir) // the name is valid
 	p, err := catalogue.Read(fsys)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", have.Dir, err)
+		return nil, i18n.Errorf("%s: %w", have.Dir, err)
 	}
 	l, _ := d.lock.Find(name)
 	p.Name, p.Source, p.Commit = name, l.Source, l.Commit
@@ -56,7 +57,7 @@ func (d *Draft) obtain(ctx context.Context, ref catalogue.Ref) (*catalogue.Packa
 		return nil, err
 	}
 	if l, locked := d.lock.Find(p.Name); locked && l.Version != p.Version {
-		return nil, fmt.Errorf("the application has %s %s from %s, and can have only one version of it; "+
+		return nil, i18n.Errorf("the application has %s %s from %s, and can have only one version of it; "+
 			"for %s, run: roboconf packages upgrade %s", p.Name, l.Version, l.Source, p.Version, ref)
 	}
 	if err := d.install(ctx, p); err != nil {
@@ -72,14 +73,14 @@ func (d *Draft) install(ctx context.Context, p *catalogue.Package) error {
 	there := d.files.exists(path.Join(dir, packages.ManifestFile))
 	switch {
 	case locked && l.Version == p.Version && l.Sum != p.Sum:
-		return fmt.Errorf("%s %s from %s has other content than the one in %s, from %s: a version must never change; "+
+		return i18n.Errorf("%s %s from %s has other content than the one in %s, from %s: a version must never change; "+
 			"its author has to give it a new number", p.Name, p.Version, p.Source, packages.LockFile, l.Source)
 	case locked && l.Version == p.Version && there:
 		return nil
 	case !locked && d.files.exists(dir):
-		return fmt.Errorf("the folder %s exists, and is not in %s; move it away first", dir, packages.LockFile)
+		return i18n.Errorf("the folder %s exists, and is not in %s; move it away first", dir, packages.LockFile)
 	case there && d.Edited(l):
-		return fmt.Errorf("%s was edited, and those changes would be lost; move them to graph/, then run: "+
+		return i18n.Errorf("%s was edited, and those changes would be lost; move them to graph/, then run: "+
 			"roboconf packages restore %s", dir, p.Name)
 	}
 	if p.Source != packages.Builtin {
@@ -116,10 +117,10 @@ func (d *Draft) require(ctx context.Context, by *catalogue.Package, need package
 		p, err = catalogue.Fetch(ctx, ref, d.dir)
 	}
 	if err == nil && (p.Name != need.Name || !p.Version.Satisfies(need.Minimum)) {
-		err = fmt.Errorf("%s has %s %s", p.Source, p.Name, p.Version)
+		err = i18n.Errorf("%s has %s %s", p.Source, p.Name, p.Version)
 	}
 	if err != nil {
-		return fmt.Errorf("%s %s requires %s %s: %w", by.Name, by.Version, need.Name, need.Minimum, err)
+		return i18n.Errorf("%s %s requires %s %s: %w", by.Name, by.Version, need.Name, need.Minimum, err)
 	}
 	if l, locked := d.lock.Find(p.Name); locked && l.Version != p.Version {
 		d.caution("%s goes from %s to %s, because %s requires that", p.Name, l.Version, p.Version, by.Name)
@@ -139,7 +140,7 @@ func (d *Draft) sourceOf(need packages.Requirement) (catalogue.Ref, error) {
 	}
 	ref, err := catalogue.ParseRef(need.Source + "@v" + need.Minimum.String())
 	if err == nil && !ref.Remote() {
-		err = fmt.Errorf("%s is not the address of a git repository, but a path that leaves the package", need.Source)
+		err = i18n.Errorf("%s is not the address of a git repository, but a path that leaves the package", need.Source)
 	}
 	return ref, err
 }
@@ -149,7 +150,7 @@ func (d *Draft) checkRequirements() error {
 	for _, p := range d.Model().Packages {
 		for _, need := range p.Requires {
 			if have := d.Model().Package(need.Name); have != nil && !have.Version.Satisfies(need.Minimum) {
-				return fmt.Errorf("%s requires %s %s, but the application would have %s%s; it can have only one version",
+				return i18n.Errorf("%s requires %s %s, but the application would have %s%s; it can have only one version",
 					d.origin(p.Name), need.Name, need.Minimum, d.origin(need.Name), d.requiredBy(need.Name, p.Name))
 			}
 		}

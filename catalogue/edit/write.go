@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
@@ -61,7 +62,7 @@ func begin(dir string) (transaction, error) {
 	}
 	var err error
 	if t.lock, err = filelock.Open(t.staged("lock")); err != nil {
-		return t, fmt.Errorf("another program changes the packages of %s: %w", dir, err)
+		return t, i18n.Errorf("another program changes the packages of %s: %w", dir, err)
 	}
 	return t, nil
 }
@@ -81,7 +82,7 @@ func (t transaction) end() error {
 		}
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("undo an unfinished change; %s has the former files: %w", t.staged(""), err)
+		return i18n.Errorf("undo an unfinished change; %s has the former files: %w", t.staged(""), err)
 	}
 	return os.RemoveAll(t.staged(""))
 }
@@ -184,7 +185,7 @@ func (t transaction) stage(i int, f File) error {
 		return err
 	}
 	if !same(now, f.Old) {
-		return fmt.Errorf("%s was changed meanwhile; nothing was written, try again", f.Name)
+		return i18n.Errorf("%s was changed meanwhile; nothing was written, try again", f.Name)
 	}
 	if f.Old == nil {
 		return os.WriteFile(t.staged("new"+strconv.Itoa(i)), f.New, f.Mode)

@@ -19,6 +19,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Config contains the settings for apt.
@@ -37,7 +39,7 @@ type Config struct {
 func FromHost(ctx context.Context, dir string) (*Config, error) {
 	settings, err := exec.CommandContext(ctx, "apt-config", "dump").Output()
 	if err != nil && !errors.Is(err, exec.ErrNotFound) {
-		return nil, fmt.Errorf("read the settings of apt: %w", err)
+		return nil, i18n.Errorf("read the settings of apt: %w", err)
 	}
 	return read("/", dir, string(settings), os.Environ())
 }
@@ -62,7 +64,7 @@ func read(root, dir, settings string, env []string) (*Config, error) {
 		}
 		for _, file := range found {
 			if err := b.source(file); err != nil {
-				return nil, fmt.Errorf("read the apt sources of this host: %w", err)
+				return nil, i18n.Errorf("read the apt sources of this host: %w", err)
 			}
 		}
 	}

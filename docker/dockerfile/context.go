@@ -3,7 +3,6 @@ package dockerfile
 import (
 	"archive/tar"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -12,6 +11,8 @@ import (
 
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // IgnoreSuffix follows the name of a Dockerfile in the name of its own ignore file.
@@ -54,7 +55,7 @@ func Open(dir, file string, hidden ...string) (*Context, error) {
 		c.matcher, err = patternmatcher.New(patterns)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the %s of %s: %w", IgnoreSuffix, dir, err)
+		return nil, i18n.Errorf("read the %s of %s: %w", IgnoreSuffix, dir, err)
 	}
 	return c, nil
 }

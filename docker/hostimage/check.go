@@ -4,15 +4,16 @@ import (
 	"archive/tar"
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ErrIncomplete means that a file system lacks programs of essential packages.
-var ErrIncomplete = errors.New("essential programs are missing")
+var ErrIncomplete = i18n.Errorf("essential programs are missing")
 
 // Essential lists programs of the essential packages of Debian. Without them, dpkg and the scripts of packages fail.
 var Essential = []string{
@@ -35,7 +36,7 @@ func CopyChecked(to io.Writer, from io.Reader) error {
 		ended := errors.Is(err, io.EOF)
 		switch {
 		case ended && len(missing) > 0:
-			return fmt.Errorf("%w: %s", ErrIncomplete, strings.Join(missing, ", "))
+			return i18n.Errorf("%w: %s", ErrIncomplete, strings.Join(missing, ", "))
 		case ended:
 			_, err := io.Copy(to, io.MultiReader(&header, from))
 			return err

@@ -3,12 +3,13 @@ package hostimage
 import (
 	"archive/tar"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // tops lists the top-level folders for programs and libraries besides usr. On current systems they are links into
@@ -43,7 +44,7 @@ func WriteFrame(w io.Writer, root string) error {
 		err = a.tar.Close()
 	}
 	if err != nil {
-		return fmt.Errorf("write the basic structure of a system: %w", err)
+		return i18n.Errorf("write the basic structure of a system: %w", err)
 	}
 	return nil
 }

@@ -8,17 +8,18 @@ package hostimage
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ErrNoDebian means that the host does not use dpkg.
-var ErrNoDebian = errors.New("this host has no Debian packages")
+var ErrNoDebian = i18n.Errorf("this host has no Debian packages")
 
 // Host describes the installed packages. Open reads them once.
 type Host struct {
@@ -117,7 +118,7 @@ func (h *Host) learnDiversions() error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("read the list of diversions: %w", err)
+		return i18n.Errorf("read the list of diversions: %w", err)
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
 	for ; len(lines) >= 3; lines = lines[3:] {
@@ -204,7 +205,7 @@ func (h *Host) files(name string) ([]string, error) {
 		text, err = os.ReadFile(filepath.Join(h.root, "var/lib/dpkg/info", p.name+".list"))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list the files of %s: %w", name, err)
+		return nil, i18n.Errorf("list the files of %s: %w", name, err)
 	}
 	var list []string
 	for line := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n") {

@@ -2,17 +2,18 @@ package hostimage
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ErrUnfinished means that dpkg has begun to install or remove a needed package, and has not finished.
-var ErrUnfinished = errors.New("dpkg has not finished with packages of this host")
+var ErrUnfinished = i18n.Errorf("dpkg has not finished with packages of this host")
 
 // stateOf returns the state in a field Status, such as "install ok unpacked", and whether the package has files.
 //
@@ -39,7 +40,7 @@ func readStatus(root string) ([]string, error) {
 		return nil, ErrNoDebian
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the list of packages: %w", err)
+		return nil, i18n.Errorf("read the list of packages: %w", err)
 	}
 	updates, _ := os.ReadDir(filepath.Join(dir, "updates")) // the folder is optional
 	for _, u := range updates {
@@ -87,5 +88,5 @@ func (h *Host) Finished(packages []string) error {
 	if list == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: %s; wait until apt has ended, or run dpkg --configure -a", ErrUnfinished, strings.Join(list, ", "))
+	return i18n.Errorf("%w: %s; wait until apt has ended, or run dpkg --configure -a", ErrUnfinished, strings.Join(list, ", "))
 }

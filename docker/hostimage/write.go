@@ -5,7 +5,6 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -15,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Options configures an archive.
@@ -42,13 +43,13 @@ func (h *Host) Write(ctx context.Context, w io.Writer, packages []string, o Opti
 	buffer := bufio.NewWriterSize(w, 1<<20)
 	a := &archive{host: h, tar: tar.NewWriter(buffer), done: map[string]bool{}, options: o}
 	if err := a.fill(ctx, packages); err != nil {
-		return a.sum, fmt.Errorf("write the packages of this host: %w", err)
+		return a.sum, i18n.Errorf("write the packages of this host: %w", err)
 	}
 	if err := a.tar.Close(); err != nil {
-		return a.sum, fmt.Errorf("end the archive: %w", err)
+		return a.sum, i18n.Errorf("end the archive: %w", err)
 	}
 	if err := buffer.Flush(); err != nil {
-		return a.sum, fmt.Errorf("end the archive: %w", err)
+		return a.sum, i18n.Errorf("end the archive: %w", err)
 	}
 	return a.sum, nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -93,7 +94,7 @@ func (s session) engineOf(ctx context.Context, n swarm.Node) (*connection, error
 	}
 	c, err := s.handler.connect(ctx, s.endpointOf(n), func(c *connection) error {
 		if c.node.NodeID != n.ID {
-			return fmt.Errorf("%s is another engine", c.engine.Host())
+			return i18n.Errorf("%s is another engine", c.engine.Host())
 		}
 		return nil
 	})

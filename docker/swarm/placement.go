@@ -12,6 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
@@ -172,16 +173,16 @@ func (inv inventory) volumeNode(s settings) (found *node, err error) {
 		record, recorded := inv.records[name]
 		switch user, n := userOf(inv.services, name), inv.node(record.Spec.Labels[labelNode]); {
 		case user != "" && user != s.name():
-			return nil, fmt.Errorf("the service %s uses its volume %s; destroy that deployment first, "+
+			return nil, i18n.Errorf("the service %s uses its volume %s; destroy that deployment first, "+
 				"or see roboconf orphans", user, name)
 		case !recorded:
 		case checkFormat(record) != nil:
 			return nil, checkFormat(record)
 		case n == nil:
-			return nil, fmt.Errorf("its volume %s is on the node %s, which has left the swarm; "+
+			return nil, i18n.Errorf("its volume %s is on the node %s, which has left the swarm; "+
 				"after docker config rm %[1]s, it gets a new one", name, record.Spec.Labels[labelHostname])
 		case found != nil && found != n:
-			return nil, fmt.Errorf("its volumes are on two nodes, %s and %s; give up one with docker config rm %s",
+			return nil, i18n.Errorf("its volumes are on two nodes, %s and %s; give up one with docker config rm %s",
 				found.name(), n.name(), name)
 		default:
 			found = n
@@ -201,7 +202,7 @@ func (inv inventory) place(s settings) (*node, error) {
 		return nil, err
 	}
 	if pinned != nil && pinned.obstacle(s) != "" {
-		return nil, fmt.Errorf("its volumes are on the node %s, which %s", pinned.name(), pinned.obstacle(s))
+		return nil, i18n.Errorf("its volumes are on the node %s, which %s", pinned.name(), pinned.obstacle(s))
 	}
 	var suitable []*node
 	var obstacles []string
@@ -216,7 +217,7 @@ func (inv inventory) place(s settings) (*node, error) {
 		obstacles = append(obstacles[:shownNodes], fmt.Sprintf("and %d more", more))
 	}
 	if suitable == nil {
-		return nil, fmt.Errorf("no node can run it: %s", strings.Join(obstacles, "; "))
+		return nil, i18n.Errorf("no node can run it: %s", strings.Join(obstacles, "; "))
 	}
 	best := cmp.Or(pinned, slices.MinFunc(suitable, func(a, b *node) int {
 		return cmp.Or(cmp.Compare(a.volumes, b.volumes), cmp.Compare(b.free.MemoryBytes, a.free.MemoryBytes))

@@ -16,6 +16,7 @@ import (
 	"github.com/moby/moby/api/types/swarm"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
@@ -211,7 +212,7 @@ func (s settings) checkNames(services []swarm.Service) error {
 		}
 		for _, name := range task.Networks[0].Aliases {
 			if slices.Contains(s.Names, name) {
-				return fmt.Errorf("%s of the application %s has the name %s too; rename the instance, or change the key "+
+				return i18n.Errorf("%s of the application %s has the name %s too; rename the instance, or change the key "+
 					"aliases", other.Scope, other.App, name)
 			}
 		}

@@ -3,13 +3,13 @@ package swarm
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net"
 	"net/url"
 	"strings"
 
 	"github.com/moby/moby/api/types/swarm"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -26,7 +26,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	}
 	spec := target.Spec{Properties: map[string]string{keyEndpoint: endpoint.Value}}
 	if h.Check(spec.Properties) != nil {
-		return p, fmt.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q", endpoint.Value)
+		return p, i18n.Errorf("the address of an engine starts with unix://, tcp:// or ssh://, unlike %q", endpoint.Value)
 	}
 	err = h.call(ctx, "read the swarm", spec, func(_ context.Context, s session) error {
 		return proposeManager(&p, endpoint.Value, answers[target.TopicManager], s.node)
@@ -41,7 +41,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 			Topic: target.TopicPublish, Value: publish, Choices: []target.Choice{{Value: publishNone}, {Value: publishHost}},
 		})
 	if publish != publishNone && publish != publishHost {
-		return p, fmt.Errorf("write %s or %s, not %q", publishNone, publishHost, publish)
+		return p, i18n.Errorf("write %s or %s, not %q", publishNone, publishHost, publish)
 	}
 	if p.Settings = append(p.Settings, target.Setting{Key: keyPublish, Value: publish}); image != "" {
 		p.Settings = append(p.Settings, target.Setting{Key: cluster.ImageKey, Value: image})

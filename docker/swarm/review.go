@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -104,7 +105,7 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []string
 		case s.owns(service.Spec.TaskTemplate): // an interrupted push has created it
 			return nil, nil
 		default:
-			return nil, fmt.Errorf("another service has the name %s; remove it", s.name())
+			return nil, i18n.Errorf("another service has the name %s; remove it", s.name())
 		}
 	}
 	if err := s.checkNames(inv.services); err != nil {

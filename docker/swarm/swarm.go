@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"regexp"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -135,7 +135,7 @@ func (h *Handler) call(ctx context.Context, op string, s target.Spec, do func(co
 
 // refuse returns an error that failure completes.
 func refuse(class target.Class, format string, args ...any) error {
-	return &target.Error{Class: class, Err: fmt.Errorf(format, args...)}
+	return &target.Error{Class: class, Err: i18n.Errorf(format, args...)}
 }
 
 // raced matches the errors of SwarmKit after a concurrent change. The engine reports them as invalid or missing.
@@ -152,7 +152,7 @@ func failure(op string, s target.Spec, err error) error {
 	if !classified {
 		e = docker.Classify(op, s, err)
 		if text := e.Err.Error(); rpcPrefix.MatchString(text) {
-			e.Err = errors.New(rpcPrefix.ReplaceAllString(text, ""))
+			e.Err = i18n.Errorf(rpcPrefix.ReplaceAllString(text, ""))
 		}
 		if raced.MatchString(err.Error()) {
 			e.Class, e.Retry = target.Conflict, true

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -78,7 +79,7 @@ func (s session) records(ctx context.Context) (map[string]swarm.Config, error) {
 
 func checkFormat(record swarm.Config) error {
 	if format := record.Spec.Labels[labelFormat]; format != recordFormat {
-		return fmt.Errorf("the config %s has the format %s; use a later roboconf", record.Spec.Name, format)
+		return i18n.Errorf("the config %s has the format %s; use a later roboconf", record.Spec.Name, format)
 	}
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -68,7 +69,7 @@ func (s *Store) Keep(ws *workspace.Workspace) error {
 		err = workspace.ReplaceFile(file, encode(Draft{When: s.now(), Dir: ws.Dir(), Texts: texts, Moves: moves}))
 	}
 	if err != nil {
-		return fmt.Errorf("save a recovery copy of unsaved text: %w", err)
+		return i18n.Errorf("save a recovery copy of unsaved text: %w", err)
 	}
 	return nil
 }
@@ -79,7 +80,7 @@ func (s *Store) drop(file string) error {
 		return nil
 	}
 	if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("delete the recovery copy of saved text: %w", err)
+		return i18n.Errorf("delete the recovery copy of saved text: %w", err)
 	}
 	delete(s.kept, file)
 	return nil
@@ -166,7 +167,7 @@ type Draft struct {
 func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 	files, err := filepath.Glob(filepath.Join(s.dir, nameOf(ws.Dir())+".*"+draftEnd))
 	if err != nil {
-		return nil, fmt.Errorf("look for unsaved text: %w", err)
+		return nil, i18n.Errorf("look for unsaved text: %w", err)
 	}
 	var lost []Draft
 	var problem error
@@ -202,11 +203,11 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 func read(file string) (Draft, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
-		return Draft{}, fmt.Errorf("read the recovery copy of unsaved text: %w", err)
+		return Draft{}, i18n.Errorf("read the recovery copy of unsaved text: %w", err)
 	}
 	d, err := decode(string(data))
 	if err != nil {
-		return Draft{}, fmt.Errorf("read the recovery copy of unsaved text in %s: %w", file, err)
+		return Draft{}, i18n.Errorf("read the recovery copy of unsaved text in %s: %w", file, err)
 	}
 	d.file = file
 	return d, nil
@@ -252,7 +253,7 @@ func (d Draft) before(name string) string {
 // Forget deletes a draft.
 func (s *Store) Forget(d Draft) error {
 	if err := os.Remove(d.file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("delete the recovery copy of unsaved text: %w", err)
+		return i18n.Errorf("delete the recovery copy of unsaved text: %w", err)
 	}
 	me := strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(d.file, draftEnd)), ".")
 	if rest, _ := filepath.Glob(filepath.Join(s.dir, "*."+me+draftEnd)); len(rest) == 0 {

@@ -2,12 +2,11 @@ package autosave
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -62,12 +61,12 @@ func encode(d Draft) string {
 	return b.String()
 }
 
-var errDamaged = errors.New("it is not a recovery copy, or it is damaged; copy the text in it by hand")
+var errDamaged = i18n.Errorf("it is not a recovery copy, or it is damaged; copy the text in it by hand")
 
 func decode(s string) (Draft, error) {
 	if rest, ours := strings.CutPrefix(s, family); ours {
 		if number, _, _ := strings.Cut(rest, "\n"); number != version && strings.Trim(number, "0123456789") == "" && number != "" {
-			return Draft{}, fmt.Errorf("its format is %s, this version reads %s: use a newer roboconf, or copy the text by hand", number, version)
+			return Draft{}, i18n.Errorf("its format is %s, this version reads %s: use a newer roboconf, or copy the text by hand", number, version)
 		}
 	}
 	rest, ours := strings.CutPrefix(s, sign)
@@ -77,7 +76,7 @@ func decode(s string) (Draft, error) {
 	}
 	var h head
 	if err := json.Unmarshal([]byte(line), &h); err != nil {
-		return Draft{}, fmt.Errorf("%w (%w)", errDamaged, err)
+		return Draft{}, i18n.Errorf("%w (%w)", errDamaged, err)
 	}
 	d := Draft{When: h.When, Dir: h.Dir}
 	for _, m := range h.Moves {

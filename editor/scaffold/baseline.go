@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 const (
@@ -51,12 +51,12 @@ func readBaseline(model string) (b baseline, err error) {
 		return b, err
 	}
 	if err = json.Unmarshal(data, &b); b.Format > baselineFormat {
-		return b, fmt.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
+		return b, i18n.Errorf("read %s: it has format %d, and this version reads %d; upgrade roboconf",
 			file, b.Format, baselineFormat)
 	}
 	for name := range b.Files { // any order: the error is the same
 		if !filepath.IsLocal(name) {
-			err = errors.New("it names a file outside of the model")
+			err = i18n.Errorf("it names a file outside of the model")
 		}
 	}
 	for n, name := range b.Needs {
@@ -68,8 +68,8 @@ func readBaseline(model string) (b baseline, err error) {
 		b.Balancer, err = compose.ParseBalancer(string(b.Balancer))
 	}
 	if err != nil || b.Format < 1 {
-		return b, fmt.Errorf("read %s: %w; restore it, or move %s away to begin again",
-			file, cmp.Or(err, errors.New("it has no format")), model)
+		return b, i18n.Errorf("read %s: %w; restore it, or move %s away to begin again",
+			file, cmp.Or(err, i18n.Errorf("it has no format")), model)
 	}
 	return b, nil
 }
@@ -102,7 +102,7 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if o.Balancer != "" {
 		var err error
 		if b.Balancer, err = compose.ParseBalancer(o.Balancer); err != nil {
-			return b, fmt.Errorf("--balancer: %w", err)
+			return b, i18n.Errorf("--balancer: %w", err)
 		}
 	}
 	b.Port, b.App, b.Start = cmp.Or(o.Port, b.Port), cmp.Or(o.App, b.App), cmp.Or(o.Start, b.Start)
@@ -113,7 +113,7 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if len(o.Needs) > 0 {
 		var err error
 		if b.Needs, err = detect.ParseNeeds(o.Needs); err != nil {
-			return b, fmt.Errorf("--needs: %w", err)
+			return b, i18n.Errorf("--needs: %w", err)
 		}
 	}
 	if len(o.From) > 0 {
@@ -121,7 +121,7 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	}
 	for _, file := range o.From {
 		if file == "-" {
-			return b, errors.New("--from needs a file, because init reads it again when the project changes")
+			return b, i18n.Errorf("--from needs a file, because init reads it again when the project changes")
 		}
 		if _, err := os.Stat(file); err != nil && !filepath.IsAbs(file) {
 			file = filepath.Join(root, file)
@@ -130,7 +130,7 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 		abs, fileErr := filepath.Abs(file)
 		name, err := filepath.Rel(absRoot, abs)
 		if err = errors.Join(rootErr, fileErr, err); err != nil {
-			return b, fmt.Errorf("find %s: %w", file, err)
+			return b, i18n.Errorf("find %s: %w", file, err)
 		}
 		b.From = append(b.From, filepath.ToSlash(name))
 	}

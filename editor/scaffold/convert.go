@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect/all"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/packages"
 )
 
@@ -52,7 +52,7 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 	case len(names) == 1 && isManifest(names[0]):
 		names, manifest = nil, names[0]
 	case len(names) == 1 && isManifest(path.Base(names[0])):
-		return nil, fmt.Errorf("%s belongs to a project of its own; run: roboconf init %s",
+		return nil, i18n.Errorf("%s belongs to a project of its own; run: roboconf init %s",
 			names[0], filepath.Join(root, path.Dir(names[0])))
 	}
 	for _, name := range names {
@@ -86,7 +86,7 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 	}
 	p.Description, err = detect.Describe(all.Languages(), p.Project)
 	if _, unknown := errors.AsType[*detect.NoStartError](err); unknown {
-		err = fmt.Errorf("%w; name the command with: roboconf init --start COMMAND, or in a Procfile as web: COMMAND", err)
+		err = i18n.Errorf("%w; name the command with: roboconf init --start COMMAND, or in a Procfile as web: COMMAND", err)
 	}
 	return p, err
 }
@@ -127,6 +127,6 @@ func nothingToConvert(root string) error {
 			languages = append(languages, l.Name)
 		}
 	}
-	return fmt.Errorf("%s has no program: no Compose file, Dockerfile or Procfile, and no manifest of %s that git sees; %s",
+	return i18n.Errorf("%s has no program: no Compose file, Dockerfile or Procfile, and no manifest of %s that git sees; %s",
 		root, strings.Join(languages, ", "), advice)
 }

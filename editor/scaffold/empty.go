@@ -2,11 +2,11 @@ package scaffold
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 )
 
@@ -31,7 +31,7 @@ func Empty(dir string) error {
 		err = addEmpty(abs)
 	}
 	if err != nil {
-		return fmt.Errorf("create %s: %w", dir, err)
+		return i18n.Errorf("create %s: %w", dir, err)
 	}
 	return nil
 }
@@ -49,7 +49,7 @@ func createEmpty(dir, name string) error {
 func addEmpty(dir string) error {
 	for _, name := range append([]string{"scheduler"}, folders...) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("it has %s already, a name that the model needs; "+
+			return i18n.Errorf("it has %s already, a name that the model needs; "+
 				"roboconf init keeps the model in a folder of its own", name)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/merge"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/packages"
 )
@@ -60,12 +61,12 @@ type Change struct{ Name, Before, After string }
 // PlanInit converts the files of a project, and merges the result with the model that it has. It writes nothing.
 func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	if info, err := os.Stat(root); err != nil {
-		return nil, fmt.Errorf("open %s: %w", root, errors.Unwrap(err))
+		return nil, i18n.Errorf("open %s: %w", root, errors.Unwrap(err))
 	} else if !info.IsDir() {
-		return nil, fmt.Errorf("open %s: it is a file; name the folder of the project, and the file with --from", root)
+		return nil, i18n.Errorf("open %s: it is a file; name the folder of the project, and the file with --from", root)
 	}
 	if _, err := os.Stat(filepath.Join(root, "descriptor", "application.properties")); err == nil {
-		return nil, fmt.Errorf("%s is an application already; to convert a Compose file into another one: "+
+		return nil, i18n.Errorf("%s is an application already; to convert a Compose file into another one: "+
 			"roboconf new NAME --from-compose FILE", root)
 	}
 	p := &Plan{Model: filepath.Join(root, workspace.ModelFolder)}
@@ -74,7 +75,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	switch p.New = errors.Is(listErr, fs.ErrNotExist) || listErr == nil && len(entries) == 0; {
 	case p.New:
 	case listErr != nil || errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("%s exists, and init did not write it; move it away first", p.Model)
+		return nil, i18n.Errorf("%s exists, and init did not write it; move it away first", p.Model)
 	case err != nil:
 		return nil, err
 	}
@@ -104,13 +105,13 @@ func (o InitOptions) check(app *compose.Application) error {
 	balancer, _ := compose.ParseBalancer(o.Balancer) // the baseline has checked it
 	switch {
 	case balancer != compose.NoBalancer && balancer != app.Balancer:
-		return fmt.Errorf("--balancer is for a program with one HTTP port, and %s describes none", app.Sources[0])
+		return i18n.Errorf("--balancer is for a program with one HTTP port, and %s describes none", app.Sources[0])
 	case o.Port != 0 && !built:
-		return fmt.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
+		return i18n.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
 	case len(o.Needs) > 0 && !built:
-		return fmt.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
+		return i18n.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
 	case (o.Start+o.App != "" || len(o.Keep) > 0) && app.Language == "":
-		return fmt.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s", app.Sources[0])
+		return i18n.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s", app.Sources[0])
 	}
 	return nil
 }
@@ -176,7 +177,7 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 func (p *Plan) Apply(ctx context.Context) error {
 	if p.New {
 		if err := p.create(ctx); err != nil {
-			return fmt.Errorf("create %s: %w", p.Model, err)
+			return i18n.Errorf("create %s: %w", p.Model, err)
 		}
 		return nil
 	}
@@ -186,7 +187,7 @@ func (p *Plan) Apply(ctx context.Context) error {
 		}
 	}
 	if err := p.addPackages(ctx, p.Model); err != nil {
-		return fmt.Errorf("add the services to %s: %w", p.Model, err)
+		return i18n.Errorf("add the services to %s: %w", p.Model, err)
 	}
 	if old, _ := os.ReadFile(filepath.Join(p.Model, baselineFile)); string(old) == p.baseline.encode() {
 		return nil
@@ -197,7 +198,7 @@ func (p *Plan) Apply(ctx context.Context) error {
 func (p *Plan) replace(name, text string) error {
 	file := filepath.Join(p.Model, filepath.FromSlash(name))
 	if err := replace(file, text); err != nil {
-		return fmt.Errorf("update %s: %w", file, err)
+		return i18n.Errorf("update %s: %w", file, err)
 	}
 	return nil
 }

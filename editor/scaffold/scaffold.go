@@ -4,7 +4,6 @@ package scaffold
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/compose"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -43,7 +43,7 @@ func FromSample(dir, from string) error {
 		return err
 	}
 	if err := Copy(dir, sample, filepath.Base(dir)); err != nil {
-		return fmt.Errorf("create %s: %w", dir, err)
+		return i18n.Errorf("create %s: %w", dir, err)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ func WithParents(dir string) (err error) {
 		}
 	}()
 	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
-		return fmt.Errorf("create %s: %w", dir, errors.Unwrap(err))
+		return i18n.Errorf("create %s: %w", dir, errors.Unwrap(err))
 	}
 	return FromSample(dir, DefaultSample)
 }
@@ -116,7 +116,7 @@ var notInID = regexp.MustCompile(`[^a-z0-9]+`)
 // create fills and checks a temporary folder, then moves it to its place, so that an error leaves nothing behind.
 func create(dir, name string, fill func(dir string) error) error {
 	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
-		return errors.New("it already exists; choose another name")
+		return i18n.Errorf("it already exists; choose another name")
 	}
 	tmp, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".roboconf-new-*")
 	if err != nil {
@@ -198,7 +198,7 @@ func FromCompose(dir string, app *compose.Application) error {
 	files := textsOf(app)
 	files["README.md"] = readme(app)
 	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, files) }); err != nil {
-		return fmt.Errorf("create %s: %w", dir, err)
+		return i18n.Errorf("create %s: %w", dir, err)
 	}
 	return nil
 }

@@ -2,12 +2,12 @@ package scaffold
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 
 	"github.com/roboconf/workbench/editor/merge"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -20,7 +20,7 @@ func (p *Plan) merge(before, now map[string]string) error {
 			err = form.Err()
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("read %s: %w", file, err)
+			return i18n.Errorf("read %s: %w", file, err)
 		}
 		merged, conflicts := merge.File(name, before[name], own, now[name])
 		if merged != own {

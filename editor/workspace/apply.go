@@ -3,13 +3,13 @@ package workspace
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 )
 
@@ -44,13 +44,13 @@ func (w *Workspace) Apply(c source.Change) (*Snapshot, error) {
 	for _, name := range slices.Sorted(maps.Keys(byFile)) {
 		text, err := fs.ReadFile(snap.FS, name)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return snap, fmt.Errorf("change %s: %w", name, reason(err))
+			return snap, i18n.Errorf("change %s: %w", name, reason(err))
 		}
 		a.Texts[name] = source.Apply(string(text), byFile[name])
 	}
 	for _, f := range c.Files {
 		if _, err := fs.Stat(snap.FS, f.Name); err == nil {
-			return snap, fmt.Errorf("make %s: %w", f.Name, errTaken)
+			return snap, i18n.Errorf("make %s: %w", f.Name, errTaken)
 		}
 		a.Texts[f.Name], a.Programs[f.Name] = f.Text, f.Executable
 	}
@@ -95,13 +95,13 @@ func (w *Workspace) Do(a Act) (*Snapshot, error) {
 	return w.renew(), nil
 }
 
-var errTaken = errors.New("a file or folder with this name already exists; choose another name, or remove it first")
+var errTaken = i18n.Errorf("a file or folder with this name already exists; choose another name, or remove it first")
 
 // possible returns an error if an action would overwrite a file, refers to a missing one, or changes a package.
 func (w *Workspace) possible(names []string, moves []source.Move) error {
 	for _, name := range names {
 		if err := cmp.Or(w.view.room(name), w.snap.Result.Editable(name)); err != nil {
-			return fmt.Errorf("change %s: %w", name, err)
+			return i18n.Errorf("change %s: %w", name, err)
 		}
 	}
 	v := w.view
@@ -111,7 +111,7 @@ func (w *Workspace) possible(names []string, moves []source.Move) error {
 			err = reason(gone)
 		}
 		if err != nil {
-			return fmt.Errorf("move %s: %w", m.From, err)
+			return i18n.Errorf("move %s: %w", m.From, err)
 		}
 		if m.To == "" {
 			continue
@@ -122,7 +122,7 @@ func (w *Workspace) possible(names []string, moves []source.Move) error {
 			err = cmp.Or(v.room(m.To), w.snap.Result.Editable(m.To))
 		}
 		if err != nil {
-			return fmt.Errorf("move %s to %s: %w", m.From, m.To, err)
+			return i18n.Errorf("move %s to %s: %w", m.From, m.To, err)
 		}
 		v.disk = v.disk.as([]source.Move{m})
 	}
@@ -132,11 +132,11 @@ func (w *Workspace) possible(names []string, moves []source.Move) error {
 // room returns why a file or folder cannot have a name: it is outside of the application, or below a file.
 func (v view) room(name string) error {
 	if !fs.ValidPath(name) || name == "." {
-		return errors.New("it is not a path inside the application")
+		return i18n.Errorf("it is not a path inside the application")
 	}
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 		if i, err := v.Stat(dir); err == nil && !i.IsDir() {
-			return fmt.Errorf("%s is a file", dir)
+			return i18n.Errorf("%s is a file", dir)
 		}
 	}
 	return nil

@@ -1,7 +1,6 @@
 package workspace
 
 import (
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -81,11 +81,11 @@ func scan(dir string, prev *disk) (*disk, error) {
 	}
 	info, err := os.Stat(dir)
 	if err != nil {
-		return nil, fmt.Errorf("read folder %s: %w", dir, reason(err))
+		return nil, i18n.Errorf("read folder %s: %w", dir, reason(err))
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, fmt.Errorf("read folder %s: %w", dir, reason(err))
+		return nil, i18n.Errorf("read folder %s: %w", dir, reason(err))
 	}
 	d.folder(".", info, entries, prev)
 	return d, nil

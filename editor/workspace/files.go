@@ -3,7 +3,6 @@ package workspace
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
@@ -28,15 +28,15 @@ func (s *Snapshot) Free(name string) error {
 	}
 	switch _, missing := v.Stat(name); {
 	case strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }):
-		return errors.New("a name cannot contain a backslash or a control character")
+		return i18n.Errorf("a name cannot contain a backslash or a control character")
 	case slices.ContainsFunc(strings.Split(name, "/"), textfile.IsStray):
-		return errors.New("such names are those of editors and systems, and are ignored")
+		return i18n.Errorf("such names are those of editors and systems, and are ignored")
 	case hiddenPath(name):
-		return errors.New("names that begin with a dot are ignored, except for .roboconf")
+		return i18n.Errorf("names that begin with a dot are ignored, except for .roboconf")
 	case missing == nil:
 		return errTaken
 	case v.outside(name):
-		return errors.New("it is in a linked folder, which may be outside of the application")
+		return i18n.Errorf("it is in a linked folder, which may be outside of the application")
 	}
 	return s.Result.Editable(name)
 }
@@ -63,7 +63,7 @@ func (s *Snapshot) OwnFirst(files []string) []string {
 }
 
 // errPending refuses a change on the disk because the names of files there are not those that the user sees.
-var errPending = errors.New("save all first (^K s): a rename or a deletion is not saved yet")
+var errPending = i18n.Errorf("save all first (^K s): a rename or a deletion is not saved yet")
 
 // Settled returns an error unless the files have the same names on the disk.
 func (w *Workspace) Settled() error {
@@ -111,7 +111,7 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 		return file.create(w)
 	}, func(map[string]overlay) {})
 	if err != nil && !errors.Is(err, errPending) {
-		err = fmt.Errorf("create %s: %w", f.Name, err)
+		err = i18n.Errorf("create %s: %w", f.Name, err)
 	}
 	return snap, err
 }
@@ -122,7 +122,7 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 	snap, err := w.onDisk(func(s *Snapshot) error {
 		err := cmp.Or(s.changeable(m.From), s.Free(m.To))
 		if err == nil && strings.HasPrefix(m.To, m.From+"/") {
-			err = errors.New("a folder cannot move into itself")
+			err = i18n.Errorf("a folder cannot move into itself")
 		}
 		if err == nil {
 			_, err = w.rename(m)
@@ -138,7 +138,7 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 		}
 	})
 	if err != nil && !errors.Is(err, errPending) {
-		err = fmt.Errorf("rename %s to %s: %w", m.From, m.To, err)
+		err = i18n.Errorf("rename %s to %s: %w", m.From, m.To, err)
 	}
 	return snap, err
 }
@@ -165,7 +165,7 @@ func (w *Workspace) Settle(file string, adapt func(name, saved string) string) e
 // changeable returns an error unless a name stands for listed files that are in no package.
 func (s *Snapshot) changeable(name string) error {
 	if len(s.Below(name)) == 0 {
-		return errors.New("the application has no such file")
+		return i18n.Errorf("the application has no such file")
 	}
 	return s.Result.Editable(name)
 }
@@ -197,7 +197,7 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 		}
 	})
 	if err != nil && !errors.Is(err, errPending) {
-		err = fmt.Errorf("delete %s: %w", name, err)
+		err = i18n.Errorf("delete %s: %w", name, err)
 	}
 	return func() (string, error) { return w.undelete(name, files, unsaved) }, err
 }
@@ -217,7 +217,7 @@ func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]
 		}
 	})
 	if err != nil && !errors.Is(err, errPending) {
-		err = fmt.Errorf("restore %s: %w", name, err)
+		err = i18n.Errorf("restore %s: %w", name, err)
 	}
 	return moved(name, aside), err
 }
@@ -262,7 +262,7 @@ func (w *Workspace) backUp(name string) (files []savedFile, err error) {
 		f := savedFile{name: name + filepath.ToSlash(strings.TrimPrefix(at, w.path(name))), mode: info.Mode()}
 		switch size += info.Size(); {
 		case size > restorable:
-			return fmt.Errorf("more than %d MiB could not be restored; delete it in a shell", restorable>>20)
+			return i18n.Errorf("more than %d MiB could not be restored; delete it in a shell", restorable>>20)
 		case f.mode&fs.ModeSymlink != 0:
 			var target string
 			target, err = os.Readlink(at)
@@ -270,7 +270,7 @@ func (w *Workspace) backUp(name string) (files []savedFile, err error) {
 		case f.mode.IsRegular():
 			f.data, err = os.ReadFile(at)
 		case !f.mode.IsDir():
-			return fmt.Errorf("%s is a special file, which could not be restored; delete it in a shell", f.name)
+			return i18n.Errorf("%s is a special file, which could not be restored; delete it in a shell", f.name)
 		}
 		files = append(files, f)
 		return err

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/image"
@@ -42,7 +43,7 @@ func Discover(root string) ([]string, error) {
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil && path == root:
-			return fmt.Errorf("look for applications in %s: %w", root, reason(err))
+			return i18n.Errorf("look for applications in %s: %w", root, reason(err))
 		case err != nil || !d.IsDir():
 			return nil // a folder that cannot be read is skipped
 		case path != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules"):
@@ -149,7 +150,7 @@ func (g *Group) Workspaces() []*Workspace {
 func (g *Group) Add(dir string) (*Workspace, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", dir, err)
+		return nil, i18n.Errorf("open %s: %w", dir, err)
 	}
 	g.mu.Lock()
 	m := g.members[abs]

@@ -1,9 +1,9 @@
 package workspace
 
 import (
-	"fmt"
 	"os"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -25,7 +25,7 @@ func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot,
 	w.mu.Unlock()
 	before, text, err := w.recode(lies)
 	if err != nil {
-		return w.Snapshot(), nil, fmt.Errorf("save %s as UTF-8: %w", file, reason(err))
+		return w.Snapshot(), nil, i18n.Errorf("save %s as UTF-8: %w", file, reason(err))
 	}
 	return w.reread(lies), func() (*Snapshot, error) {
 		w.io.Lock()
@@ -45,7 +45,7 @@ func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot,
 			err = replace(path, string(before), info)
 		}
 		if err != nil {
-			return w.Snapshot(), fmt.Errorf("save %s as it was: %w", file, reason(err))
+			return w.Snapshot(), i18n.Errorf("save %s as it was: %w", file, reason(err))
 		}
 		return w.reread(lies), nil
 	}, nil

@@ -2,11 +2,11 @@ package workspace
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -19,7 +19,7 @@ func follow(path string) (string, error) {
 	if _, lost := os.Lstat(path); errors.Is(err, fs.ErrNotExist) && lost != nil {
 		return path, nil
 	}
-	return "", fmt.Errorf("the target of the link does not exist: %w", reason(err))
+	return "", i18n.Errorf("the target of the link does not exist: %w", reason(err))
 }
 
 // replace replaces the text of a file so that after any failure the file has either the old or the new text. old
@@ -27,7 +27,7 @@ func follow(path string) (string, error) {
 func replace(path, text string, old fs.FileInfo) error {
 	f, err := atomicfile.Create(filepath.Dir(path), 0o666)
 	if err != nil {
-		return fmt.Errorf("write a temporary file beside it: %w", reason(err))
+		return i18n.Errorf("write a temporary file beside it: %w", reason(err))
 	}
 	defer f.Discard()
 	if old != nil && hardLinked(old) {

@@ -2,7 +2,6 @@ package workspace
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -10,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/textfile"
 )
@@ -161,10 +161,10 @@ func (w *Workspace) shift(moves []source.Move) (back func() error, err error) {
 		var f func() error
 		if m.To == "" {
 			if f, err = w.remove(m.From); err != nil {
-				err = fmt.Errorf("remove %s: %w", m.From, reason(err))
+				err = i18n.Errorf("remove %s: %w", m.From, reason(err))
 			}
 		} else if f, err = w.rename(m); err != nil {
-			err = fmt.Errorf("move %s to %s: %w", m.From, m.To, reason(err))
+			err = i18n.Errorf("move %s to %s: %w", m.From, m.To, reason(err))
 		}
 		if err != nil {
 			return nil, errors.Join(err, back())

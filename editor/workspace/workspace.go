@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -86,16 +87,16 @@ func open(dir string, a analysis) (*Workspace, error) { return openIn(dir, a, ni
 func openIn(dir string, a analysis, g *Group) (*Workspace, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", dir, err)
+		return nil, i18n.Errorf("open %s: %w", dir, err)
 	}
 	info, err := os.Stat(abs)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("open %s: there is no such folder: %w", dir, err)
+		return nil, i18n.Errorf("open %s: there is no such folder: %w", dir, err)
 	case err != nil:
-		return nil, fmt.Errorf("open %s: %w", dir, err)
+		return nil, i18n.Errorf("open %s: %w", dir, err)
 	case !info.IsDir():
-		return nil, fmt.Errorf("open %s: it is a file; give the folder of the application", dir)
+		return nil, i18n.Errorf("open %s: it is a file; give the folder of the application", dir)
 	}
 	d, err := scan(abs, nil)
 	if err != nil {
@@ -242,14 +243,14 @@ func (w *Workspace) Read(file string) (Doc, error) {
 	fsys := snap.FS
 	info, err := fs.Stat(fsys, file)
 	if err != nil {
-		return Doc{}, fmt.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
 	if info.Size() > largest && info.Mode().IsRegular() {
 		return w.beginning(file, info.Size())
 	}
 	text, form, err := textfile.Read(fsys, file)
 	if err != nil {
-		return Doc{}, fmt.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
 	doc := document(text, form)
 	doc.ReadOnly = cmp.Or(doc.ReadOnly, snap.Packaged(file))
@@ -286,12 +287,12 @@ func document(text string, form textfile.Form) Doc {
 func (w *Workspace) beginning(file string, size int64) (Doc, error) {
 	f, err := os.Open(w.path(w.Snapshot().FS.(view).disk.lies(file)))
 	if err != nil {
-		return Doc{}, fmt.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, shown))
 	if err != nil {
-		return Doc{}, fmt.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
 	doc := document(textfile.Decode(data[:bytes.LastIndexByte(data, '\n')+1]))
 	if doc.ReadOnly != notText {
@@ -354,10 +355,10 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 }
 
 // ErrChanged means that another program changed the file since the unsaved text was made.
-var ErrChanged = errors.New("another program changed the file; compare it with the disk, then merge or replace it")
+var ErrChanged = i18n.Errorf("another program changed the file; compare it with the disk, then merge or replace it")
 
 // ErrReadOnly means that the permissions of a file forbid writing.
-var ErrReadOnly = errors.New("the file is read-only; allow writing with chmod u+w")
+var ErrReadOnly = i18n.Errorf("the file is read-only; allow writing with chmod u+w")
 
 // Save writes the unsaved text of a file atomically and keeps the permissions of the file. It returns ErrChanged if the
 // file was changed since the text was made, unless force is set. For a link it writes the target of the link.
@@ -403,7 +404,7 @@ func (w *Workspace) write(file string, o overlay, force bool) (textfile.Form, er
 }
 
 // ErrEncoding means that a file cannot be written back, because its encoding is not known.
-var ErrEncoding = errors.New("its encoding is not known, so saving would lose letters; convert it to UTF-8 first")
+var ErrEncoding = i18n.Errorf("its encoding is not known, so saving would lose letters; convert it to UTF-8 first")
 
 // goal returns the path to write to, and the existing file, nil if there is none. It returns an error if unseen text
 // would be overwritten.

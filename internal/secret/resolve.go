@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/daemon"
 )
 
@@ -79,7 +79,7 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 		if known, set := os.LookupEnv(name); set {
 			return known, nil
 		}
-		return "", fmt.Errorf("the variable %s is not set; set it before the manager starts", name)
+		return "", i18n.Errorf("the variable %s is not set; set it before the manager starts", name)
 	case File:
 		return read(daemon.Path(name))
 	case Command:
@@ -88,7 +88,7 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 		return unseal(name, value)
 	}
 	if value == nil {
-		return "", fmt.Errorf("secrets such as %q are not available here; use ${env:NAME} or ${file:PATH}", name)
+		return "", i18n.Errorf("secrets such as %q are not available here; use ${env:NAME} or ${file:PATH}", name)
 	}
 	return value(name)
 }
@@ -96,14 +96,14 @@ func lookUp(kind, name string, value func(string) (string, error)) (string, erro
 func read(name string) (string, error) {
 	info, err := os.Stat(name)
 	if err != nil {
-		return "", fmt.Errorf("read the secret: %w", err)
+		return "", i18n.Errorf("read the secret: %w", err)
 	}
 	if info.Mode().Perm()&0o077 != 0 {
-		return "", fmt.Errorf("other users can read %s; run chmod 600 on it", name)
+		return "", i18n.Errorf("other users can read %s; run chmod 600 on it", name)
 	}
 	text, err := os.ReadFile(name)
 	if err != nil {
-		return "", fmt.Errorf("read the secret: %w", err)
+		return "", i18n.Errorf("read the secret: %w", err)
 	}
 	return strings.TrimRight(string(text), "\r\n"), nil
 }
@@ -121,7 +121,7 @@ func output(command string) (string, error) {
 	var out bytes.Buffer
 	c.Stdout = &out
 	if err := c.Run(); err != nil {
-		return "", fmt.Errorf("get a secret from %q: %w; run it manually to see why", command, errors.Join(err, ctx.Err()))
+		return "", i18n.Errorf("get a secret from %q: %w; run it manually to see why", command, errors.Join(err, ctx.Err()))
 	}
 	return strings.TrimRight(out.String(), "\r\n"), nil
 }

@@ -8,10 +8,11 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // sealingPrefix begins the names of the secrets that are keys of sealed values.
@@ -28,11 +29,11 @@ func IsSealingKey(name string) bool {
 func (s Store) Seal(value string) (string, error) {
 	name, key, err := s.sealingKey()
 	if err != nil {
-		return "", fmt.Errorf("seal a value: %w", err)
+		return "", i18n.Errorf("seal a value: %w", err)
 	}
 	box, err := sealingCipher(key)
 	if err != nil {
-		return "", fmt.Errorf("seal a value: %w", err)
+		return "", i18n.Errorf("seal a value: %w", err)
 	}
 	// The nonce is a MAC of the value, as in SIV (RFC 5297), so only equal values share one.
 	nonce := derive(derive([]byte(key), "nonce"), value)[:box.NonceSize()]
@@ -76,22 +77,22 @@ func sealingCipher(key string) (cipher.AEAD, error) {
 func unseal(text string, value func(name string) (string, error)) (string, error) {
 	name, encoded, _ := strings.Cut(text, ":")
 	if !IsSealingKey(name) || value == nil {
-		return "", fmt.Errorf("open a sealed value: %q is no key that is available here", name)
+		return "", i18n.Errorf("open a sealed value: %q is no key that is available here", name)
 	}
 	key, err := value(name)
 	if errors.Is(err, ErrNone) {
-		return "", fmt.Errorf("open a sealed value: its key %s: %w; roboconf up or push stores it again", name, ErrNone)
+		return "", i18n.Errorf("open a sealed value: its key %s: %w; roboconf up or push stores it again", name, ErrNone)
 	} else if err != nil {
-		return "", fmt.Errorf("open a sealed value: %w", err)
+		return "", i18n.Errorf("open a sealed value: %w", err)
 	}
 	box, err := sealingCipher(key)
 	if err != nil {
-		return "", fmt.Errorf("open a sealed value: %w", err)
+		return "", i18n.Errorf("open a sealed value: %w", err)
 	}
 	if sealed, err := base64.RawURLEncoding.DecodeString(encoded); err == nil && len(sealed) >= box.NonceSize() {
 		if plain, err := box.Open(nil, sealed[:box.NonceSize()], sealed[box.NonceSize():], []byte(name)); err == nil {
 			return string(plain), nil
 		}
 	}
-	return "", fmt.Errorf("open a sealed value: it is damaged, or its key %s was changed", name)
+	return "", i18n.Errorf("open a sealed value: it is damaged, or its key %s was changed", name)
 }

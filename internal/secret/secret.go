@@ -10,13 +10,13 @@ import (
 	"crypto/cipher"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -41,7 +41,7 @@ func Own(env func(string) string) (Store, error) {
 		Key: filepath.Join(folder("XDG_STATE_HOME", ".local", "state"), "roboconf", "secrets.key"),
 	}
 	if !filepath.IsAbs(s.Dir) || !filepath.IsAbs(s.Key) {
-		return Store{}, errors.New("find the store of secrets: HOME is not set; set it, or XDG_CONFIG_HOME and XDG_STATE_HOME")
+		return Store{}, i18n.Errorf("find the store of secrets: HOME is not set; set it, or XDG_CONFIG_HOME and XDG_STATE_HOME")
 	}
 	return s, nil
 }
@@ -54,13 +54,13 @@ const (
 )
 
 // ErrNone means that no secret has the given name.
-var ErrNone = errors.New("there is no such secret")
+var ErrNone = i18n.Errorf("there is no such secret")
 
 // check returns an error if a name cannot be used for a file and in ${secret:NAME}.
 func check(name string) error {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 	if name == "" || len(name) > 64 || name[0] == '.' || strings.Trim(name, letters) != "" {
-		return fmt.Errorf("%q is not a valid name for a secret: use up to 64 letters, digits, dots, dashes or underscores, without a dot at the beginning", name)
+		return i18n.Errorf("%q is not a valid name for a secret: use up to 64 letters, digits, dots, dashes or underscores, without a dot at the beginning", name)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func (s Store) Set(name, value string) error {
 		err = atomicfile.Write(filepath.Join(s.Dir, name), box.Seal([]byte(header), nil, []byte(value), []byte(name)), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("store the secret %s: %w", name, err)
+		return i18n.Errorf("store the secret %s: %w", name, err)
 	}
 	return nil
 }
@@ -91,26 +91,26 @@ func (s Store) Value(name string) (string, error) {
 	}
 	sealed, err := os.ReadFile(filepath.Join(s.Dir, name))
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("read the secret %s: %w; roboconf secret set %s creates it", name, ErrNone, name)
+		return "", i18n.Errorf("read the secret %s: %w; roboconf secret set %s creates it", name, ErrNone, name)
 	}
 	if err != nil {
-		return "", fmt.Errorf("read the secret %s: %w", name, err)
+		return "", i18n.Errorf("read the secret %s: %w", name, err)
 	}
 	box, err := s.cipher(false)
 	if err != nil {
-		return "", fmt.Errorf("read the secret %s: %w", name, err)
+		return "", i18n.Errorf("read the secret %s: %w", name, err)
 	}
 	sealed, headed := bytes.CutPrefix(sealed, []byte(family))
 	if headed { // earlier versions wrote no header
 		number, rest, _ := bytes.Cut(sealed, []byte("\n"))
 		if string(number) != version {
-			return "", fmt.Errorf("read the secret %s: its format is %q, this version reads %s: use a newer roboconf, or set it again", name, number, version)
+			return "", i18n.Errorf("read the secret %s: its format is %q, this version reads %s: use a newer roboconf, or set it again", name, number, version)
 		}
 		sealed = rest
 	}
 	value, err := box.Open(nil, nil, sealed, []byte(name))
 	if err != nil {
-		return "", fmt.Errorf("read the secret %s: it was written with another key than %s, or it is damaged; set it again", name, s.Key)
+		return "", i18n.Errorf("read the secret %s: it was written with another key than %s, or it is damaged; set it again", name, s.Key)
 	}
 	return string(value), nil
 }
@@ -119,7 +119,7 @@ func (s Store) Value(name string) (string, error) {
 func (s Store) Names() ([]string, error) {
 	entries, err := os.ReadDir(s.Dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("list secrets: %w", err)
+		return nil, i18n.Errorf("list secrets: %w", err)
 	}
 	var names []string
 	for _, e := range entries {
@@ -141,7 +141,7 @@ func (s Store) Remove(name string) error {
 		err = ErrNone
 	}
 	if err != nil {
-		return fmt.Errorf("remove the secret %s: %w", name, err)
+		return i18n.Errorf("remove the secret %s: %w", name, err)
 	}
 	return nil
 }
@@ -151,18 +151,18 @@ func (s Store) cipher(create bool) (cipher.AEAD, error) {
 	key, err := os.ReadFile(s.Key)
 	if errors.Is(err, fs.ErrNotExist) && create {
 		if key, err = s.draw(); err != nil {
-			return nil, fmt.Errorf("create the key for secrets: %w", err)
+			return nil, i18n.Errorf("create the key for secrets: %w", err)
 		}
 	}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, fmt.Errorf("the key %s is missing; restore it, or set the secret again", s.Key)
+		return nil, i18n.Errorf("the key %s is missing; restore it, or set the secret again", s.Key)
 	case err != nil:
 		return nil, err
 	}
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		return nil, fmt.Errorf("the key %s is damaged; restore it, or remove it and set every secret again", s.Key)
+		return nil, i18n.Errorf("the key %s is damaged; restore it, or remove it and set every secret again", s.Key)
 	}
 	return cipher.NewGCMWithRandomNonce(block)
 }

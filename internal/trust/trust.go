@@ -18,6 +18,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -124,7 +125,7 @@ func (s Store) Lines(folder string) ([]string, error) {
 // AllowLines is Allow for a result of Lines.
 func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 	if s.Dir == "" {
-		return errors.New("save that the folder is trusted: no place for it is known; set HOME or XDG_STATE_HOME")
+		return i18n.Errorf("save that the folder is trusted: no place for it is known; set HOME or XDG_STATE_HOME")
 	}
 	r := Record{Format: format, Folder: folder, Time: now.UTC().Truncate(time.Second), Lines: []string{}}
 	r.Lines = append(r.Lines, lines...)
@@ -138,7 +139,7 @@ func (s Store) AllowLines(folder string, lines []string, now time.Time) error {
 		err = atomicfile.Write(s.file(folder), append(text, '\n'), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("save that %s is trusted: %w", folder, err)
+		return i18n.Errorf("save that %s is trusted: %w", folder, err)
 	}
 	return nil
 }
@@ -151,9 +152,9 @@ func read(name string) (Record, error) {
 	}
 	switch {
 	case err != nil:
-		return Record{}, fmt.Errorf("read the trusted folders: %s: %w", name, err)
+		return Record{}, i18n.Errorf("read the trusted folders: %s: %w", name, err)
 	case r.Format > format:
-		return Record{}, fmt.Errorf("read the trusted folders: %s was written by a newer version of roboconf; use that version", name)
+		return Record{}, i18n.Errorf("read the trusted folders: %s was written by a newer version of roboconf; use that version", name)
 	}
 	return r, nil
 }
@@ -178,7 +179,7 @@ func (s Store) List() ([]Record, error) {
 }
 
 // ErrNone means that a folder has no permissions.
-var ErrNone = errors.New("it is not trusted")
+var ErrNone = i18n.Errorf("it is not trusted")
 
 // Remove deletes the permissions of a folder. The error is ErrNone when there are none.
 func (s Store) Remove(folder string) error {
@@ -187,7 +188,7 @@ func (s Store) Remove(folder string) error {
 		err = ErrNone
 	}
 	if err != nil {
-		return fmt.Errorf("end the trust in %s: %w", folder, err)
+		return i18n.Errorf("end the trust in %s: %w", folder, err)
 	}
 	return nil
 }

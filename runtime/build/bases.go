@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/build/mirrors"
 )
 
@@ -112,7 +113,7 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 	}
 	id, err := j.engine.Find(ctx, name, j.Platform)
 	if err == nil && id == "" {
-		err = fmt.Errorf("it is only made for the platform of the engine, not for %s", j.Platform)
+		err = i18n.Errorf("it is only made for the platform of the engine, not for %s", j.Platform)
 	}
 	return name, has, err
 }

@@ -7,7 +7,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
@@ -56,7 +56,7 @@ type Request struct {
 }
 
 // ErrInterrupted is the error of a build whose context has ended.
-var ErrInterrupted = errors.New("the build was interrupted; nothing was changed")
+var ErrInterrupted = i18n.Errorf("the build was interrupted; nothing was changed")
 
 // Run builds or pulls the images that have an instance, and returns their lock.
 func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
@@ -107,7 +107,7 @@ func Write(file string, lock template.Lock) error {
 		err = atomicfile.Write(file, append(text, '\n'), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("save the result of the build: %w", err)
+		return i18n.Errorf("save the result of the build: %w", err)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
@@ -55,7 +56,7 @@ func (c *component) place(key string) string {
 
 // fail records a problem at the line of a key.
 func (c *component) fail(key, format string, args ...any) {
-	err := fmt.Errorf("%s: %s: %w", c.place(key), key, fmt.Errorf(format, args...))
+	err := i18n.Errorf("%s: %s: %w", c.place(key), key, i18n.Errorf(format, args...))
 	if !slices.ContainsFunc(c.problems, func(known error) bool { return known.Error() == err.Error() }) {
 		c.problems = append(c.problems, err)
 	}

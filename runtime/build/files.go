@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model/image"
 	modelload "github.com/roboconf/workbench/model/load"
@@ -78,7 +79,7 @@ const largestFile = 1 << 20
 
 func readFile(name string) ([]byte, error) {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() && name != os.DevNull {
-		return nil, fmt.Errorf("%s is not a regular file", name)
+		return nil, i18n.Errorf("%s is not a regular file", name)
 	}
 	f, err := os.Open(name)
 	if err != nil {
@@ -87,7 +88,7 @@ func readFile(name string) ([]byte, error) {
 	defer f.Close()
 	text, err := io.ReadAll(io.LimitReader(f, largestFile+1))
 	if len(text) > largestFile {
-		return nil, fmt.Errorf("%s has more than %d KiB", name, largestFile>>10)
+		return nil, i18n.Errorf("%s has more than %d KiB", name, largestFile>>10)
 	}
 	return text, err
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 )
 
@@ -255,7 +256,7 @@ func (p *project) getImage(ctx context.Context, e Engine, group []*component) (e
 		return nil
 	}
 	if err := e.Pull(ctx, c.image, c.platform, p.Progress); err != nil {
-		return fmt.Errorf("%s: the image %s is not on the engine, and could not be pulled; "+
+		return i18n.Errorf("%s: the image %s is not on the engine, and could not be pulled; "+
 			"check its name, the network and docker login\n  | %w", c.place(image.KeyImage), c.image, err)
 	}
 	c.tag = c.image
@@ -284,12 +285,12 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 	id, err := j.run(ctx)
 	if err != nil && len(j.hints) > 0 {
-		err = fmt.Errorf("%w\n  %s", err, strings.Join(slices.Compact(j.hints), "\n  "))
+		err = i18n.Errorf("%w\n  %s", err, strings.Join(slices.Compact(j.hints), "\n  "))
 	}
 	if failed, is := errors.AsType[*docker.BuildError](err); is && failed.Line > 0 {
-		return fmt.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
+		return i18n.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
 	} else if err != nil {
-		return fmt.Errorf("%s: build %s: %w", first.place(image.KeyBuild), label, err)
+		return i18n.Errorf("%s: build %s: %w", first.place(image.KeyBuild), label, err)
 	}
 	config, err := e.Config(ctx, id)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/build/mirrors"
 	"github.com/roboconf/workbench/runtime/build/snapshot"
@@ -61,7 +62,7 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 	root := filepath.Join(j.project.Cache, "sources")
 	s, err := snapshot.Open(ctx, root, j.Context, func() { j.progress("waiting for another build of these files") })
 	if err != nil {
-		return "", fmt.Errorf("copy the files of the project: %w", err)
+		return "", i18n.Errorf("copy the files of the project: %w", err)
 	}
 	defer s.Close()
 	var without []string
@@ -88,7 +89,7 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		}
 	}
 	if err := s.Update(ctx, files); err != nil {
-		return "", fmt.Errorf("copy the files of the project: %w", err)
+		return "", i18n.Errorf("copy the files of the project: %w", err)
 	}
 	if id, err = j.reuse(ctx, s.Image(inputs+s.Digest())); id != "" || err != nil {
 		return id, err
@@ -150,7 +151,7 @@ func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
 		}
 		defer os.RemoveAll(dir)
 		if err := j.addMirrors(ctx, &b, dir); err != nil {
-			return "", fmt.Errorf("%s: %w", image.KeyBuildMirrors, err)
+			return "", i18n.Errorf("%s: %w", image.KeyBuildMirrors, err)
 		}
 	}
 	return j.engine.Build(ctx, b, j.tags, j.progress)

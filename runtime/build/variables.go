@@ -18,6 +18,7 @@ import (
 	compose "github.com/compose-spec/compose-go/v2/template"
 	"github.com/sirupsen/logrus"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 )
 
@@ -38,7 +39,7 @@ func (p *project) readDotenv() error {
 		p.dotenv, err = dotenv.ParseWithLookup(strings.NewReader(text), p.variable)
 	}
 	if err != nil {
-		return fmt.Errorf("read %s: %w", p.shown(file), err)
+		return i18n.Errorf("read %s: %w", p.shown(file), err)
 	}
 	return nil
 }

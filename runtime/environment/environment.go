@@ -7,7 +7,6 @@ package environment
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"net"
@@ -20,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
@@ -51,7 +51,7 @@ const cloudPort = target.ManagerPort
 const podHandler = "kubernetes"
 
 // ErrNone reports that there is no such file.
-var ErrNone = errors.New("no such file")
+var ErrNone = i18n.Errorf("no such file")
 
 // Read reads an environment of the application in a folder, with its targets. The error has the severe findings of their
 // files.
@@ -73,7 +73,7 @@ func Open(dir, name string) (Environment, error) {
 	}
 	if m := file.Map[config.KeyManager]; m != "" && m != config.LocalManager {
 		if e.Manager, err = ParseHost(m); err != nil {
-			return e, fmt.Errorf("read %s: %w", file.Name, err)
+			return e, i18n.Errorf("read %s: %w", file.Name, err)
 		}
 	}
 	e.files, e.changes = file.Targets, changesIn(file.Map)
@@ -108,7 +108,7 @@ func (e Environment) readTargets(dir, expires string) (err error) {
 	for _, name := range slices.Compact(slices.Sorted(maps.Values(e.files))) {
 		v, readErr := config.ReadTarget(fsys, name, instances)
 		if readErr != nil {
-			return errors.Join(err, fmt.Errorf("read the target %s: %w", name, readErr))
+			return errors.Join(err, i18n.Errorf("read the target %s: %w", name, readErr))
 		}
 		err = errors.Join(err, properties.Err(v.Problems))
 		if v.Map[target.Expires] == "" && expires != "" {
@@ -158,7 +158,7 @@ func ReadChanges(dir, name string) (Changes, error) {
 	if text, _, err := textfile.Read(os.DirFS(cmp.Or(dir, ".")), own); err == nil {
 		c.Rollout = model.Script{Name: own, Text: text}
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		return c, fmt.Errorf("read %s: %w", own, err)
+		return c, i18n.Errorf("read %s: %w", own, err)
 	}
 	return c, file.ErrOf(config.ExportPrefix, config.BindPrefix)
 }
@@ -221,7 +221,7 @@ func List(dir string) []string { return config.Names(os.DirFS(cmp.Or(dir, ".")),
 // read reads the file of an environment.
 func read(dir, name string) (config.Environment, error) {
 	if name == "" || strings.ContainsAny(name, `/\`) || strings.HasPrefix(name, ".") {
-		return config.Environment{}, fmt.Errorf("find environment: %q is no name of a file", name)
+		return config.Environment{}, i18n.Errorf("find environment: %q is no name of a file", name)
 	}
 	e, err := config.ReadEnvironment(os.DirFS(cmp.Or(dir, ".")), name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -229,10 +229,10 @@ func read(dir, name string) (config.Environment, error) {
 		if list := List(dir); list != nil {
 			known = "there are " + strings.Join(list, ", ")
 		}
-		return e, fmt.Errorf("find %s in %s: %w; %s", config.Path(config.Environments, name), dir, ErrNone, known)
+		return e, i18n.Errorf("find %s in %s: %w; %s", config.Path(config.Environments, name), dir, ErrNone, known)
 	}
 	if err != nil {
-		return e, fmt.Errorf("read the environment %s: %w", name, err)
+		return e, i18n.Errorf("read the environment %s: %w", name, err)
 	}
 	return e, nil
 }

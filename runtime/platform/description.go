@@ -1,7 +1,6 @@
 package platform
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/target"
@@ -92,7 +92,7 @@ func usableItem(key, item string) (_ string, err error) {
 	return item, err
 }
 
-var errReference = errors.New("has a reference, which is only resolved for containers")
+var errReference = i18n.Errorf("has a reference, which is only resolved for containers")
 
 // AddDescription adds the Description of a machine to the properties of its target in an environment, under the neutral
 // names. A size that this target has for a volume stays.

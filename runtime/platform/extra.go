@@ -3,7 +3,6 @@ package platform
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -21,7 +21,7 @@ import (
 func ReadExtra(source, name string) (string, error) {
 	file, err := os.OpenInRoot(source, filepath.FromSlash(name))
 	if err != nil {
-		return "", fmt.Errorf("read %s: %w; name a file in the folder of the application",
+		return "", i18n.Errorf("read %s: %w; name a file in the folder of the application",
 			target.UserDataExtra, err)
 	}
 	defer file.Close()
@@ -30,7 +30,7 @@ func ReadExtra(source, name string) (string, error) {
 		err = checkExtra(text)
 	}
 	if err != nil {
-		return "", fmt.Errorf("read %s, %s: %w", target.UserDataExtra, name, err)
+		return "", i18n.Errorf("read %s, %s: %w", target.UserDataExtra, name, err)
 	}
 	return string(text), nil
 }
@@ -38,7 +38,7 @@ func ReadExtra(source, name string) (string, error) {
 func checkExtra(text []byte) error {
 	switch targetkeys.UserDataHeader(string(text)) {
 	case "":
-		return errors.New("cloud-init ignores it unless its first line says what it is, " +
+		return i18n.Errorf("cloud-init ignores it unless its first line says what it is, " +
 			"such as #cloud-config or #!/bin/sh")
 	case "#cloud-config":
 		return checkCloudConfig(text)
@@ -56,17 +56,17 @@ func checkCloudConfig(text []byte) error {
 	}
 	switch {
 	case err == nil:
-		return fmt.Errorf("cloud-init ignores it, because a second YAML document begins at line %d", second.Line)
+		return i18n.Errorf("cloud-init ignores it, because a second YAML document begins at line %d", second.Line)
 	case !errors.Is(err, io.EOF):
-		return fmt.Errorf("cloud-init ignores it, because it is not valid YAML: %w", err)
+		return i18n.Errorf("cloud-init ignores it, because it is not valid YAML: %w", err)
 	case len(document.Content) == 0 || document.Content[0].ShortTag() == "!!null":
 		return nil
 	case document.Content[0].Kind != yaml.MappingNode:
-		return errors.New("cloud-init ignores it, because it is not a YAML mapping, with lines such as packages: [git]")
+		return i18n.Errorf("cloud-init ignores it, because it is not a YAML mapping, with lines such as packages: [git]")
 	}
 	for entry := range slices.Chunk(document.Content[0].Content, 2) {
 		if entry[0].Value == "cloud_final_modules" && !namesScripts(entry[1]) {
-			return fmt.Errorf("the agent would not start, because cloud_final_modules in line %d lacks scripts-user",
+			return i18n.Errorf("the agent would not start, because cloud_final_modules in line %d lacks scripts-user",
 				entry[0].Line)
 		}
 	}

@@ -3,10 +3,10 @@ package platform
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -43,7 +43,7 @@ func (d Deployment) KeepPlannedHosts(hosts map[string]string) error {
 		err = atomicfile.Write(filepath.Join(d.Dir, plannedHostsFile), text, 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("store the hosts of the plan: %w", err)
+		return i18n.Errorf("store the hosts of the plan: %w", err)
 	}
 	return nil
 }

@@ -2,10 +2,10 @@ package platform
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -42,14 +42,14 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 			}
 			tried[what] = true
 			if failed := c.Remove(ctx, p, l); failed != nil && (err == nil || target.MayRetry(err)) {
-				err = fmt.Errorf("remove the %s: %w", what, failed)
+				err = i18n.Errorf("remove the %s: %w", what, failed)
 			}
 		}
 		switch over := time.Now().After(deadline); {
 		case err != nil && (over || !target.MayRetry(err)):
 			return err
 		case over:
-			return fmt.Errorf("remove the %s %s: it is still there after %s", left[0].Kind, left[0].ID, limits.Deleting)
+			return i18n.Errorf("remove the %s %s: it is still there after %s", left[0].Kind, left[0].ID, limits.Deleting)
 		case again || err != nil:
 			if err := target.Pause(ctx, removePause); err != nil {
 				return err

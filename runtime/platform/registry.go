@@ -2,10 +2,10 @@ package platform
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
@@ -76,14 +76,14 @@ func (r Registry) ForEnvironment(environment map[string]string) (Platform, error
 		}
 		switch {
 		case own.Kind == "":
-			return Platform{}, fmt.Errorf("its target has the handler %q; use %s", handler, r.handlers())
+			return Platform{}, i18n.Errorf("its target has the handler %q; use %s", handler, r.handlers())
 		case element != "" && !own.Remote:
-			return Platform{}, fmt.Errorf("%s has a target of its own; "+
+			return Platform{}, i18n.Errorf("%s has a target of its own; "+
 				"that is only possible for hosts and machines of clouds, and for containers beside those", element)
 		case chosen.Kind == "":
 			chosen = own
 		case own.Kind != chosen.Kind:
-			return Platform{}, fmt.Errorf("%s has the handler %s, which cannot be combined with the others",
+			return Platform{}, i18n.Errorf("%s has the handler %s, which cannot be combined with the others",
 				element, handler)
 		}
 	}
@@ -122,7 +122,7 @@ func (r Registry) handlers() string {
 type unknown Kind
 
 func (u unknown) err() error {
-	return fmt.Errorf("this roboconf has no machines of the kind %q", Kind(u))
+	return i18n.Errorf("this roboconf has no machines of the kind %q", Kind(u))
 }
 
 func (u unknown) Prepare(context.Context) (Network, error) { return Network{}, u.err() }

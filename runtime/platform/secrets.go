@@ -1,9 +1,9 @@
 package platform
 
 import (
-	"fmt"
 	"os"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 )
 
@@ -24,7 +24,7 @@ func ResolveSecrets(properties map[string]string) (map[string]string, error) {
 	for key, value := range properties {
 		known, _, err := secret.Resolve(value, OwnSecret)
 		if err != nil {
-			return nil, fmt.Errorf("read the property %s of the target: %w", key, err)
+			return nil, i18n.Errorf("read the property %s of the target: %w", key, err)
 		}
 		all[key] = known
 	}

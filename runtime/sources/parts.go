@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -17,6 +16,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/parallel"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
@@ -42,7 +42,7 @@ const (
 )
 
 // errChanged means that the files differ from their list, or from their digests.
-var errChanged = errors.New("it changed while it was read; try again")
+var errChanged = i18n.Errorf("it changed while it was read; try again")
 
 // again repeats a reading during which the user has saved a file.
 func again(read func() error) (err error) {
@@ -62,7 +62,7 @@ func Read(ctx context.Context, app string, loaded *load.Result, name string) (pa
 		return readStored(s.model, name)
 	}
 	if info, err := os.Stat(s.dir); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("there is no source folder %s", s.dir)
+		return nil, i18n.Errorf("there is no source folder %s", s.dir)
 	}
 	err = again(func() error {
 		begun := time.Now()
@@ -211,7 +211,7 @@ func (p Part) addTo(pack *tar.Writer, f gitfiles.File, buffer []byte) (err error
 func (p Part) target(link gitfiles.File) (string, error) {
 	target, err := os.Readlink(filepath.Join(p.dir, link.Name))
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("read %s: %w", link.Name, errChanged)
+		err = i18n.Errorf("read %s: %w", link.Name, errChanged)
 	}
 	return filepath.ToSlash(target), err
 }
@@ -220,14 +220,14 @@ func (p Part) target(link gitfiles.File) (string, error) {
 func copyFile(w io.Writer, name string, size int64, buffer []byte) error {
 	f, err := os.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read %s: %w", name, errChanged)
+		return i18n.Errorf("read %s: %w", name, errChanged)
 	} else if err != nil {
 		return err
 	}
 	defer f.Close()
 	n, err := io.CopyBuffer(w, io.LimitReader(f, size), buffer)
 	if more, _ := f.Read(buffer[:1]); err == nil && (n < size || more > 0) {
-		return fmt.Errorf("read %s: %w", name, errChanged)
+		return i18n.Errorf("read %s: %w", name, errChanged)
 	}
 	return err
 }

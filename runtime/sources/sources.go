@@ -7,8 +7,6 @@ package sources
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
@@ -19,6 +17,7 @@ import (
 	"unicode"
 
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/image"
@@ -123,7 +122,7 @@ func refusal(refused []diag.Problem) error {
 	if len(refused) == 0 {
 		return nil
 	}
-	return errors.New(strings.TrimSuffix(refused[0].Message(diag.English), "."))
+	return i18n.Errorf(strings.TrimSuffix(refused[0].Message(diag.English), "."))
 }
 
 // Uses returns those of some sources that need the consent of the user, because they are outside of the project: the
@@ -161,7 +160,7 @@ func Confined(app string) error {
 	}
 	for _, name := range loaded.GitSources() {
 		if _, inside := below(trust.Folder(app), open(app, loaded, name).dir); !inside {
-			return fmt.Errorf("the source %s is not among the files; send them with roboconf push", name)
+			return i18n.Errorf("the source %s is not among the files; send them with roboconf push", name)
 		}
 	}
 	return nil

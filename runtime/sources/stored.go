@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/parallel"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/model/load"
@@ -53,15 +53,15 @@ func Stored(model string) (map[string][]Part, error) {
 		err = json.Unmarshal(text, &all)
 	}
 	if err == nil && all.Format > indexFormat {
-		err = errors.New("it was written by a newer version of roboconf; use that version")
+		err = i18n.Errorf("it was written by a newer version of roboconf; use that version")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", file, err)
+		return nil, i18n.Errorf("read %s: %w", file, err)
 	}
 	for _, parts := range all.Sources { // any order: one error is enough
 		for i, p := range parts {
 			if !isDigest(p.SHA256) || !recipe.ValidName(load.SourceFiles+"/"+p.Name) || !message.IsMode(p.Mode) || p.Size < 0 {
-				return nil, fmt.Errorf("read %s: the entry %q is damaged", file, p.Name)
+				return nil, i18n.Errorf("read %s: the entry %q is damaged", file, p.Name)
 			}
 			parts[i].dir = dir
 		}
@@ -81,7 +81,7 @@ func readStored(model, name string) ([]Part, error) {
 	all, err := Stored(model)
 	parts, known := all[name]
 	if err == nil && !known {
-		err = fmt.Errorf("%s has no source %s; remove that folder to use the source itself",
+		err = i18n.Errorf("%s has no source %s; remove that folder to use the source itself",
 			filepath.Join(model, load.StoredSources), name)
 	}
 	return parts, err
@@ -140,7 +140,7 @@ func (p Part) store(dir string) (err error) {
 	buffered := bufio.NewWriterSize(f, 256<<10)
 	digest, _, err := p.copyTo(buffered)
 	if err == nil && digest != p.SHA256 {
-		err = fmt.Errorf("read %s: %w", p.Name, errChanged)
+		err = i18n.Errorf("read %s: %w", p.Name, errChanged)
 	}
 	if err != nil {
 		return err

@@ -2,9 +2,10 @@ package target
 
 import (
 	"context"
-	"fmt"
 	"math/rand/v2"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Progress reports a step of a convergence to logs and users (TG-113).
@@ -65,7 +66,7 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 			err = ctx.Err()
 		}
 		if err != nil {
-			return c.Seen, fmt.Errorf("%s the machine of %s: %w", d.Act, s.Key.Scope, err)
+			return c.Seen, i18n.Errorf("%s the machine of %s: %w", d.Act, s.Key.Scope, err)
 		}
 		r = call(ctx, h, s, d.Act, c.Seen)
 		there := r.Err == nil && r.Machine.Phase != Absent // a handler may return the id of a machine that does not exist yet
@@ -75,7 +76,7 @@ func Converge(ctx context.Context, h Handler, s Spec, goal Goal, o Options) (Mac
 				continue
 			}
 			if err := o.Created(r.Machine); err != nil {
-				return r.Machine, fmt.Errorf("keep the id of the machine of %s: %w", s.Key.Scope, err)
+				return r.Machine, i18n.Errorf("keep the id of the machine of %s: %w", s.Key.Scope, err)
 			}
 		}
 	}
@@ -115,7 +116,7 @@ func (o Options) filled(s Spec) (Options, error) {
 	if problems != nil {
 		return o, &Error{
 			Op: "read the limits of", Scope: s.Key.Scope, Class: Invalid,
-			Err: fmt.Errorf("the property %s %s", problems[0].Key, problems[0].Text), Advice: "correct the target's properties",
+			Err: i18n.Errorf("the property %s %s", problems[0].Key, problems[0].Text), Advice: "correct the target's properties",
 		}
 	}
 	return o, nil

@@ -1,10 +1,11 @@
 package target
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Goal is the wanted state of a machine.
@@ -168,7 +169,7 @@ func (d *decider) giveUp(class Class, why string, err error) Decision {
 		if d.c.Goal == Gone {
 			op = "destroy the machine"
 		}
-		err = &Error{Op: op, Scope: d.c.Seen.Key.Scope, Class: class, Err: errors.New(why)}
+		err = &Error{Op: op, Scope: d.c.Seen.Key.Scope, Class: class, Err: i18n.Errorf(why)}
 	}
 	return Decision{Act: ActGiveUp, Why: why, Err: err, Course: d.c}
 }
@@ -189,7 +190,7 @@ func (d *decider) failed() Decision {
 		after = max(after, d.spread(2*d.l.First))
 	}
 	if passed := d.now.Add(after).Sub(d.c.First); passed > d.l.Unknown {
-		return d.giveUp(ClassOf(err), fmt.Sprintf("gave up after %s, %s", short(d.now.Sub(d.c.First)), plural(d.c.Fails, "try", "tries")), fmt.Errorf("gave up after %s: %w", plural(d.c.Fails, "try", "tries"), err))
+		return d.giveUp(ClassOf(err), fmt.Sprintf("gave up after %s, %s", short(d.now.Sub(d.c.First)), plural(d.c.Fails, "try", "tries")), i18n.Errorf("gave up after %s: %w", plural(d.c.Fails, "try", "tries"), err))
 	}
 	act := ActLook
 	if d.c.Goal == Gone && d.r.Act == ActDestroy {

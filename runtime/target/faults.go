@@ -3,7 +3,8 @@ package target
 import (
 	"context"
 	"encoding/json"
-	"errors"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // FaultInjector is a Handler that can inject faults into machines, to test how an application reacts. No data is
@@ -35,7 +36,7 @@ type Evicter interface {
 }
 
 // ErrNoService means that an instance has no process to kill.
-var ErrNoService = errors.New("no process of a service runs there: it is not started, has no run, or is simulated")
+var ErrNoService = i18n.Errorf("no process of a service runs there: it is not started, has no run, or is simulated")
 
 // KillServiceCommand returns a command that kills the service of an instance, and fails if none runs. It reads the
 // records of the package service in the folder of an agent.

@@ -1,13 +1,13 @@
 package target
 
 import (
-	"fmt"
 	"iter"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 )
 
@@ -80,7 +80,7 @@ func NetworkOf(h Handler, properties map[string]string) Network {
 func Lifetime(text string) (time.Duration, error) {
 	d, err := scalar.Duration(text)
 	if err != nil || d < time.Minute {
-		return 0, fmt.Errorf("%q is no time of at least a minute, such as 90m, 8h or 14d", text)
+		return 0, i18n.Errorf("%q is no time of at least a minute, such as 90m, 8h or 14d", text)
 	}
 	return d, nil
 }

@@ -1,7 +1,6 @@
 package target
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 )
 
@@ -65,7 +65,7 @@ func (r *Reader) Err(op, scope string) error {
 		return nil
 	}
 	return &Error{
-		Op: op, Scope: scope, Class: Invalid, Err: errors.New(strings.Join(problems, "; ")),
+		Op: op, Scope: scope, Class: Invalid, Err: i18n.Errorf(strings.Join(problems, "; ")),
 		Advice: "correct the target's properties",
 	}
 }
@@ -115,7 +115,7 @@ const maxDuration = 366 * 24 * time.Hour
 func seconds(text string) (time.Duration, error) {
 	d, err := scalar.Seconds(text)
 	if err != nil {
-		return 0, fmt.Errorf("must be a number of seconds, or a duration such as 2m or 500ms, not %q", text)
+		return 0, i18n.Errorf("must be a number of seconds, or a duration such as 2m or 500ms, not %q", text)
 	}
 	return min(d, maxDuration), nil
 }

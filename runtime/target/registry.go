@@ -1,10 +1,11 @@
 package target
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Registry finds handlers by name. A program creates one with all its handlers. The zero value has none.
@@ -18,10 +19,10 @@ func NewRegistry(handlers ...Handler) (*Registry, error) {
 	for _, h := range handlers {
 		name := strings.ToLower(h.Describe().Handler)
 		if name == "" {
-			return nil, fmt.Errorf("register a target handler: %T has no name", h)
+			return nil, i18n.Errorf("register a target handler: %T has no name", h)
 		}
 		if _, taken := r.byName[name]; taken {
-			return nil, fmt.Errorf("register the target handler %s: the name is used twice", name)
+			return nil, i18n.Errorf("register the target handler %s: the name is used twice", name)
 		}
 		r.byName[name] = h
 	}
@@ -35,7 +36,7 @@ func (r *Registry) Handler(name string) (Handler, error) {
 		return h, nil
 	}
 	return nil, &Error{
-		Op: "find the handler", Class: Invalid, Err: fmt.Errorf("no handler is called %q", name),
+		Op: "find the handler", Class: Invalid, Err: i18n.Errorf("no handler is called %q", name),
 		Advice: "known ones: " + strings.Join(r.Names(), ", "),
 	}
 }

@@ -2,9 +2,10 @@ package target
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Mux is a handler for machines on several infrastructures: the property "handler" says which one has a machine.
@@ -33,7 +34,7 @@ func (s Mux) of(properties map[string]string) (Handler, error) {
 	if h := s[name]; h != nil {
 		return h, nil
 	}
-	return nil, &Error{Op: "create machines", Class: Invalid, Err: fmt.Errorf("this roboconf has no handler %q", name)}
+	return nil, &Error{Op: "create machines", Class: Invalid, Err: i18n.Errorf("this roboconf has no handler %q", name)}
 }
 
 // Describe implements Handler.

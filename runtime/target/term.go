@@ -1,8 +1,9 @@
 package target
 
 import (
-	"errors"
 	"math/rand/v2"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Term orders the managers of one deployment. It is a fencing token: a machine keeps the highest term that it has seen,
@@ -17,4 +18,4 @@ func (t Term) Next() Term { return Term(t.Count()+1)<<32 | Term(rand.Uint32()) }
 func (t Term) Count() int { return int(t >> 32) }
 
 // ErrSuperseded reports that a machine has seen a higher Term.
-var ErrSuperseded = errors.New("a manager that was restored from a backup has taken the machines over")
+var ErrSuperseded = i18n.Errorf("a manager that was restored from a backup has taken the machines over")

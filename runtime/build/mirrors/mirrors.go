@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker/aptconfig"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -165,7 +166,7 @@ func (s *Settings) text(name string) string {
 
 // invalid records that a file cannot be parsed. The error of a parser is left out, because it may quote a password.
 func (s *Settings) invalid(name, format string) {
-	s.errs = append(s.errs, fmt.Errorf("%s is not valid %s; correct it", name, format))
+	s.errs = append(s.errs, i18n.Errorf("%s is not valid %s; correct it", name, format))
 }
 
 // bring copies a file of the host, such as the certificate of a client, and returns its path in the step.

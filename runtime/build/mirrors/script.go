@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker/aptconfig"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
@@ -46,7 +47,7 @@ func (s *Settings) Files(dir string) (map[string][]byte, error) {
 		pemFile: "the certificates", storeFile: "the certificates",
 	} {
 		if len(files[name]) > largestFile {
-			return nil, fmt.Errorf("%s of this host exceed the %d KiB that a builder takes", what, largestFile>>10)
+			return nil, i18n.Errorf("%s of this host exceed the %d KiB that a builder takes", what, largestFile>>10)
 		}
 	}
 	return files, errors.Join(err, aptErr)

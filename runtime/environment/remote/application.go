@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -63,7 +64,7 @@ type Options struct {
 func Open(e environment.Environment, o Options) (r *Application, err error) {
 	r = &Application{Options: o, env: e, name: NameOf(o.Dir)}
 	if r.name == "" {
-		return nil, fmt.Errorf("%s has no descriptor with the name of the application", o.Dir)
+		return nil, i18n.Errorf("%s has no descriptor with the name of the application", o.Dir)
 	}
 	if r.Progress == nil {
 		r.Progress = func(string) {}
@@ -196,7 +197,7 @@ func (r *Application) programs(system string) ([]string, error) {
 	own := runtime.GOOS + "/" + runtime.GOARCH
 	dir := cmp.Or(inHome(r.env.Programs), filepath.Dir(self))
 	if r.env.Programs == "" && systems[own] != system {
-		return nil, fmt.Errorf("%s has the system %s, and this program is for %s: unpack the release for that system, and set manager.programs to its folder", r.env.Manager, system, own)
+		return nil, i18n.Errorf("%s has the system %s, and this program is for %s: unpack the release for that system, and set manager.programs to its folder", r.env.Manager, system, own)
 	}
 	var list []string
 	for _, name := range []string{"roboconf", "roboconf-agent"} {
@@ -205,7 +206,7 @@ func (r *Application) programs(system string) ([]string, error) {
 		}
 	}
 	if len(list) == 0 || filepath.Base(list[0]) != "roboconf" {
-		return nil, fmt.Errorf("find the program for %s: %s has no roboconf", r.env.Manager, dir)
+		return nil, i18n.Errorf("find the program for %s: %s has no roboconf", r.env.Manager, dir)
 	}
 	return list, nil
 }

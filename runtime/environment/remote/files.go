@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
 	"path"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
@@ -30,7 +30,7 @@ func (r *Application) sendFiles(ctx context.Context, c *client.Client) error {
 		return err
 	}
 	if e.Manager != r.env.Manager || NameOf(r.Dir) != r.name {
-		return fmt.Errorf("the files name another manager or application now; close %s, then open it again", e.Name)
+		return i18n.Errorf("the files name another manager or application now; close %s, then open it again", e.Name)
 	}
 	r.admitted = r.admitted && maps.Equal(e.Target, r.env.Target)
 	r.env = e
@@ -73,14 +73,14 @@ func copyModel(ctx context.Context, dir, lock string, allow Consent, e environme
 		return err
 	}
 	if err := template.CopyModel(ctx, dir, to, settingsFiles(e)...); err != nil {
-		return fmt.Errorf("copy %s: %w", dir, err)
+		return i18n.Errorf("copy %s: %w", dir, err)
 	}
 	text, err := os.ReadFile(lock)
 	if err == nil {
 		err = writeFile(to, template.LockFile, text)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("copy the result of the build: %w", err)
+		return i18n.Errorf("copy the result of the build: %w", err)
 	}
 	return copyRollout(dir, e.Name, to)
 }

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -42,7 +42,7 @@ type Manager struct {
 func OpenManager(l client.Login, n Named) (m *Manager, err error) {
 	if n.Dir != "" {
 		if n.Name = NameOf(n.Dir); n.Name == "" {
-			return nil, fmt.Errorf("%s has no descriptor with the name of the application", n.Dir)
+			return nil, i18n.Errorf("%s has no descriptor with the name of the application", n.Dir)
 		}
 	}
 	m = &Manager{named: n, address: l.Address}
@@ -71,7 +71,7 @@ func (m *Manager) direct(application string) *client.Client {
 func (m *Manager) Verify(ctx context.Context) (g api.Grant, environment string, err error) {
 	st, err := m.direct("").Status(ctx)
 	if named := m.named.Environment; err == nil && named != "" && named != st.Environment {
-		err = fmt.Errorf("%s is the manager of %s, not of %s", m.address, cmp.Or(st.Environment, "a lab"), named)
+		err = i18n.Errorf("%s is the manager of %s, not of %s", m.address, cmp.Or(st.Environment, "a lab"), named)
 	}
 	if err == nil {
 		g, err = client.Get(ctx, m.direct(""), api.GetSession, api.None{})
@@ -103,7 +103,7 @@ func (m *Manager) onlyApplication(ctx context.Context) (string, error) {
 		names = append(names, a.Name)
 	}
 	if len(names) != 1 {
-		return "", cmp.Or(err, fmt.Errorf("%s manages %s: choose one with --site", m.address, strings.Join(names, ", ")))
+		return "", cmp.Or(err, i18n.Errorf("%s manages %s: choose one with --site", m.address, strings.Join(names, ", ")))
 	}
 	return names[0], nil
 }
@@ -114,7 +114,7 @@ func (m *Manager) send(ctx context.Context, request client.Request, take client.
 		return err
 	}
 	if n.Environment != m.named.Environment && !api.Reader.Includes(request.Role) {
-		return fmt.Errorf("%s is the manager of %s: to act there, add --at %s",
+		return i18n.Errorf("%s is the manager of %s: to act there, add --at %s",
 			m.address, n.Environment, shellword.Join(n.Environment))
 	}
 	request.Application = n.Name
@@ -163,13 +163,13 @@ func (m *Manager) exit(ctx context.Context, c *client.Client, take client.Take) 
 	} else if errors.Is(err, client.ErrConnection) {
 		return err
 	}
-	return fmt.Errorf("ask %s: %w: %w", m.address, client.ErrConnection, cmp.Or(err, errors.New("it was interrupted")))
+	return i18n.Errorf("ask %s: %w: %w", m.address, client.ErrConnection, cmp.Or(err, i18n.Errorf("it was interrupted")))
 }
 
 // join answers api.PostManager. The manager runs, but a push may have to add the application to it.
 func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerRequest, take client.Take) error {
 	if q.Attached {
-		return fmt.Errorf("the manager runs at %s, so it cannot be attached to this process", m.address)
+		return i18n.Errorf("the manager runs at %s, so it cannot be attached to this process", m.address)
 	}
 	if err := ping(ctx, c); !errors.Is(err, api.ErrNoApplication) || q.Known || q.Keep {
 		return err
@@ -187,11 +187,11 @@ func (m *Manager) join(ctx context.Context, c *client.Client, q api.ManagerReque
 // sendFiles gives the manager the files as they are now. It compares their environment with its own.
 func (m *Manager) sendFiles(ctx context.Context, c *client.Client) (string, error) {
 	if m.named.Dir == "" {
-		return "", errors.New("a plan needs the files of the application: name its folder")
+		return "", i18n.Errorf("a plan needs the files of the application: name its folder")
 	}
 	digest, err := sendCopy(ctx, c, m.copyTo)
 	if errors.Is(err, api.ErrForbidden) {
-		err = fmt.Errorf("send your files for a plan: %w", err)
+		err = i18n.Errorf("send your files for a plan: %w", err)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -221,7 +221,7 @@ func (m *Manager) copyTo(ctx context.Context, to string) error {
 func (m *Manager) explain(err error) error {
 	switch {
 	case errors.Is(err, api.ErrUnauthorized), errors.Is(err, api.ErrExpired):
-		return fmt.Errorf("ask %s: %w; its administrator makes a new one with roboconf token add", m.address, err)
+		return i18n.Errorf("ask %s: %w; its administrator makes a new one with roboconf token add", m.address, err)
 	case errors.Is(err, api.ErrNoApplication) && m.named.Dir != "":
 		return api.ErrNoDeployment.Errorf("ask %s: %v; roboconf push --to %s %s adds it",
 			m.address, err, shellword.Join(m.named.Environment), shellword.File(m.named.Dir))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
@@ -45,7 +46,7 @@ func (env Logins) Find(n Named) (client.Login, error) {
 	case n.Environment == "" && (n.Dir != "" || l.Address == ""):
 		return client.Login{}, nil
 	case (l.Address == "") != (l.Token == ""):
-		return client.Login{}, fmt.Errorf("set both %s and %s, or neither", api.ManagerVariable, api.TokenVariable)
+		return client.Login{}, i18n.Errorf("set both %s and %s, or neither", api.ManagerVariable, api.TokenVariable)
 	case l.Address != "":
 		return l, nil
 	}
@@ -58,10 +59,10 @@ func (env Logins) Find(n Named) (client.Login, error) {
 	switch {
 	case errors.Is(err, secret.ErrNone):
 	case err != nil, json.Unmarshal([]byte(text), &stored) != nil:
-		return client.Login{}, fmt.Errorf("read the login for %s: %s or its key %s is damaged; run roboconf login again",
+		return client.Login{}, i18n.Errorf("read the login for %s: %s or its key %s is damaged; run roboconf login again",
 			n.Environment, filepath.Join(store.Dir, name), store.Key)
 	case stored.Format > loginFormat:
-		return client.Login{}, fmt.Errorf("read the login for %s: it has the format %d of a newer roboconf; "+
+		return client.Login{}, i18n.Errorf("read the login for %s: it has the format %d of a newer roboconf; "+
 			"use that, or run roboconf login again", n.Environment, stored.Format)
 	}
 	return stored.Login, nil

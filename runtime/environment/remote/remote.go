@@ -9,12 +9,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	_ "embed"
-	"errors"
-	"fmt"
 	"io"
 	"os"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+
+	_ "embed"
 )
 
 //go:embed host.sh
@@ -38,9 +39,9 @@ func (c *Connection) call(ctx context.Context, in io.Reader, command string, arg
 	var out, complaints bytes.Buffer
 	if err := c.script(ctx, append([]string{command}, arguments...), in, &out, &complaints); err != nil {
 		if text := strings.TrimSpace(complaints.String()); text != "" {
-			err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
+			err = i18n.Errorf(text[strings.LastIndexByte(text, '\n')+1:])
 		}
-		return nil, fmt.Errorf("%s on %s: %w", command, c, cmp.Or(ctx.Err(), err))
+		return nil, i18n.Errorf("%s on %s: %w", command, c, cmp.Or(ctx.Err(), err))
 	}
 	said := map[string]string{}
 	for line := range strings.Lines(out.String()) {

@@ -3,7 +3,6 @@ package remote
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/environment"
 )
@@ -32,7 +32,7 @@ func Connect(h environment.Host, quiet bool) (*Connection, error) {
 	}
 	var err error
 	if c.dir, err = os.MkdirTemp("", "rbc-"); err != nil { // the path of a socket is short, see unix(7)
-		return nil, fmt.Errorf("connect to %s: %w", h, err)
+		return nil, i18n.Errorf("connect to %s: %w", h, err)
 	}
 	return &Connection{c}, nil
 }

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -50,11 +50,11 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 		err = r.notDeployed()
 	}
 	if errors.Is(err, api.ErrUntrusted) && api.Arg(err, "environment") != "" {
-		err = fmt.Errorf("%w; to allow that, run %s", err, r.CommandLine("trust add"))
+		err = i18n.Errorf("%w; to allow that, run %s", err, r.CommandLine("trust add"))
 	}
 	if e, is := errors.AsType[*api.Error](err); is && e == api.ErrEnded && t != nil { // not a line of the gateway
 		r.broken = true
-		return fmt.Errorf("ask %s: %w: %v", r.conn, client.ErrConnection, cmp.Or(t.close(), io.EOF))
+		return i18n.Errorf("ask %s: %w: %v", r.conn, client.ErrConnection, cmp.Or(t.close(), io.EOF))
 	}
 	switch q := request.Parameters.(type) {
 	case *api.RemovalRequest:
@@ -75,7 +75,7 @@ func (r *Application) send(ctx context.Context, request client.Request, take cli
 
 // notDeployed returns api.ErrNoDeployment with the folder of the user, which the gateway does not know.
 func (r *Application) notDeployed() error {
-	return fmt.Errorf("find %q: %w; roboconf push --to %s %s deploys it",
+	return i18n.Errorf("find %q: %w; roboconf push --to %s %s deploys it",
 		r.name+"@"+r.env.Name, api.ErrNoDeployment, shellword.Join(r.env.Name), shellword.File(r.Dir))
 }
 

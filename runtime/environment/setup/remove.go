@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"os"
 	"regexp"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
@@ -68,8 +68,8 @@ var secretReference = regexp.MustCompile(`\$\{secret:([^}]+)\}`)
 
 // ErrDeployed and ErrLeftovers are in the errors of Remove for an environment that is in use.
 var (
-	ErrDeployed  = errors.New("it is deployed")
-	ErrLeftovers = errors.New("it has leftovers")
+	ErrDeployed  = i18n.Errorf("it is deployed")
+	ErrLeftovers = i18n.Errorf("it has leftovers")
 )
 
 // checkUnused returns an error if an environment has a deployment or leftovers.

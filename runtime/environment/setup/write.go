@@ -2,7 +2,6 @@ package setup
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -62,7 +61,7 @@ func (a Application) Write(d Draft) (c Changes, err error) {
 		{config.Path(config.Environments, name), a.environmentText(d, targetName)},
 	} {
 		if err := create(a.path(f.name), f.text); err != nil {
-			return Changes{}, fmt.Errorf("%s: %w", a.say("write %s", f.name), err)
+			return Changes{}, i18n.Errorf("%s: %w", a.say("write %s", f.name), err)
 		}
 		c.Files, undo = append(c.Files, f.name), append(undo, func() error { return os.Remove(a.path(f.name)) })
 	}

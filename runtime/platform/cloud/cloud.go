@@ -3,7 +3,6 @@ package cloud
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -109,7 +109,7 @@ func (c *provider) Boots(properties map[string]string) bool {
 func (c *provider) Prepare(ctx context.Context) (n platform.Network, err error) {
 	for _, p := range target.Each(c.Target) {
 		if name := platform.HandlerOf(p); c.machines.Mux[name] == nil {
-			return n, fmt.Errorf("create machines: this roboconf has no handler %q; it has %s",
+			return n, i18n.Errorf("create machines: this roboconf has no handler %q; it has %s",
 				name, strings.Join(slices.Sorted(maps.Keys(c.clouds)), ", "))
 		}
 	}

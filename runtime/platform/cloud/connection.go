@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -124,7 +125,7 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 // Immovable implements platform.Claimer.
 func (c *provider) Immovable() error {
 	if slices.ContainsFunc(c.Targets(), c.joins) {
-		return errors.New("it has machines that connect to the " + target.ManagerAddress + " of the manager that made them")
+		return i18n.Errorf("it has machines that connect to the " + target.ManagerAddress + " of the manager that made them")
 	}
 	return nil
 }

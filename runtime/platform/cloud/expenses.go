@@ -75,7 +75,7 @@ func (c *provider) Bill(ctx context.Context, source string, machines []map[strin
 func pricesFor(b price.Bill, source, handler string) (price.Table, error) {
 	prices, err := price.Read(os.DirFS(source), handler)
 	if err == nil && b.Currency != "" && prices.Currency != "" && b.Currency != prices.Currency {
-		err = fmt.Errorf("the prices of %s are in %s, others in %s; write all in the same currency",
+		err = i18n.Errorf("the prices of %s are in %s, others in %s; write all in the same currency",
 			handler, prices.Currency, b.Currency)
 	}
 	return prices, err
@@ -213,7 +213,7 @@ func budget(e *api.Expenses, text string, machines int) error {
 	}
 	most, err := scalar.Number(text)
 	if err != nil || most < 0 {
-		return fmt.Errorf("the environment has %s = %q; write a number, in the currency of its prices",
+		return i18n.Errorf("the environment has %s = %q; write a number, in the currency of its prices",
 			target.Budget, text)
 	}
 	share := fmt.Sprintf("%.2f of a budget of %.2f %s a month",

@@ -3,9 +3,9 @@ package cloud
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -16,12 +16,12 @@ func isAgentKey(key string) bool {
 }
 
 // errJoins reports that a machine connects to its manager, which therefore cannot log in.
-var errJoins = errors.New("roboconf has no key for it, because its target lacks connect = ssh")
+var errJoins = i18n.Errorf("roboconf has no key for it, because its target lacks connect = ssh")
 
 // hostOf returns a machine as a host. The properties may have references to secrets.
 func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec, err error) {
 	if !target.OverSSH(s.Properties) {
-		return s, fmt.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
+		return s, i18n.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
 	}
 	if s.Properties, err = platform.ResolveSecrets(s.Properties); err != nil {
 		return s, err
@@ -35,7 +35,7 @@ func (c *provider) Shell(ctx context.Context, m platform.Machine, t platform.Ter
 	}
 	host, err := c.hostOf(ctx, m.Spec())
 	if errors.Is(err, errJoins) {
-		err = fmt.Errorf("%w; connect with the key that the cloud gave it: ssh USER@%s", err, m.Address)
+		err = i18n.Errorf("%w; connect with the key that the cloud gave it: ssh USER@%s", err, m.Address)
 	}
 	if err != nil {
 		return 0, err

@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -46,10 +47,10 @@ func (k *keyStore) private() (ed25519.PrivateKey, error) {
 	}
 	key, is := parsed.(*ed25519.PrivateKey)
 	if err == nil && !is {
-		err = errors.New("it is no ED25519 key")
+		err = i18n.Errorf("it is no ED25519 key")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the SSH key of the deployment, %s: %w", k.file(), err)
+		return nil, i18n.Errorf("read the SSH key of the deployment, %s: %w", k.file(), err)
 	}
 	return *key, nil
 }
@@ -64,7 +65,7 @@ func (k *keyStore) create() (ed25519.PrivateKey, error) {
 		err = k.write(k.file(), pem.EncodeToMemory(block))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("create the SSH key of the deployment: %w", err)
+		return nil, i18n.Errorf("create the SSH key of the deployment: %w", err)
 	}
 	return key, nil
 }
@@ -138,7 +139,7 @@ func (k *keyStore) keepHost(machine target.Key, id, printed string) error {
 		err = k.write(k.hostFile(machine, id), ssh.MarshalAuthorizedKey(key))
 	}
 	if err != nil {
-		return fmt.Errorf("keep the host key: %w", err)
+		return i18n.Errorf("keep the host key: %w", err)
 	}
 	return nil
 }

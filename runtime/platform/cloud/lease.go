@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -46,7 +46,7 @@ func rivals(all []target.Machine, own target.Key, o target.Origin) []target.Mach
 }
 
 // errLeased reports that another manager has the machines of the environment.
-var errLeased = errors.New("another manager has the machines of this environment")
+var errLeased = i18n.Errorf("another manager has the machines of this environment")
 
 // checkRivals returns errLeased, with the name of the other manager and the ways out. has reports whether this
 // deployment has machines there.
@@ -70,7 +70,7 @@ func (c *provider) checkRivals(ctx context.Context, app string) (has bool, err e
 	}
 	slices.Sort(paths)
 	name := other[0].Key.Domain
-	return has, fmt.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. "+
+	return has, i18n.Errorf("%w: %s on the host %s, with %s; push from there, or to an environment with another name. "+
 		"If that host is gone for good: roboconf clean --at %s --lost %s",
 		errLeased, name, cmp.Or(other[0].Origin.Manager, "unknown"), strings.Join(paths, ", "),
 		shellword.Join(o.Environment), name)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -153,7 +154,7 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 // sshDelay is how long a machine may need from its start until its SSH server answers.
 const sshDelay = 2 * time.Minute
 
-var errEnded = errors.New("the time of its environment is over")
+var errEnded = i18n.Errorf("the time of its environment is over")
 
 // waitingForSSH says what a machine waits for after a failed attempt to connect.
 func waitingForSSH(properties map[string]string, address string, err error) string {
@@ -228,9 +229,9 @@ func (h *machines) Relabel(ctx context.Context, s target.Spec) error {
 }
 
 var (
-	errNotConnected = errors.New("the machine is still booting")
-	errNotRunning   = errors.New("the machine does not run")
-	errNoAddress    = errors.New("the machine has no address")
+	errNotConnected = i18n.Errorf("the machine is still booting")
+	errNotRunning   = i18n.Errorf("the machine does not run")
+	errNoAddress    = i18n.Errorf("the machine has no address")
 )
 
 // locate returns a machine as a host, at the address that its cloud reports now.
@@ -240,7 +241,7 @@ func (h *machines) locate(ctx context.Context, s target.Spec) (target.Spec, erro
 		return s, err
 	}
 	if m.Phase != target.Running || m.Address == "" {
-		return s, fmt.Errorf("%w: it is %s", errNotRunning, m.Phase)
+		return s, i18n.Errorf("%w: it is %s", errNotRunning, m.Phase)
 	}
 	return h.host(s, m)
 }

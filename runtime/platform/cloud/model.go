@@ -2,10 +2,10 @@ package cloud
 
 import (
 	"context"
-	"errors"
 
 	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/join"
@@ -71,7 +71,7 @@ func (c *provider) agentSettings(ctx context.Context, s target.Spec) (string, er
 		if len(devices) == 0 {
 			return "", &target.Error{
 				Op: "find the volume " + v.Name, Scope: s.Key.Scope,
-				Class: target.Unavailable, Retry: true, Err: errors.New("it is not attached yet"),
+				Class: target.Unavailable, Retry: true, Err: i18n.Errorf("it is not attached yet"),
 			}
 		}
 		volumes = append(volumes, mounts.Volume{Name: v.Name, Folder: v.Folder, Devices: devices})

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -37,7 +38,7 @@ func openAgents(dir string, programs map[string][]byte) (agentStore, error) {
 		}
 	}
 	if err != nil {
-		return s, fmt.Errorf("store the agents: %w", err)
+		return s, i18n.Errorf("store the agents: %w", err)
 	}
 	return s, nil
 }
@@ -120,7 +121,7 @@ func connect(_ context.Context, from platform.Provider, m platform.Manager) (pla
 
 func (c connection) Route(key target.Key, to bus.Settings) (bus.Settings, error) {
 	if err := c.agents.hold(key); err != nil {
-		return to, fmt.Errorf("keep the agent of %s: %w", key.Scope, err)
+		return to, i18n.Errorf("keep the agent of %s: %w", key.Scope, err)
 	}
 	return c.port.Route(key, to)
 }

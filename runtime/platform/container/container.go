@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -88,7 +89,7 @@ func Open(d platform.Deployment) *Provider {
 func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) {
 	e, err := docker.Connect(ctx, p.engines, "")
 	if err != nil {
-		return n, fmt.Errorf("make the network of the machines: %w", err)
+		return n, i18n.Errorf("make the network of the machines: %w", err)
 	}
 	defer e.Close()
 	shared, err := e.Network(ctx, p.deployment.Domain)
@@ -121,7 +122,7 @@ func (p *Provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 func (p *Provider) Remove(ctx context.Context) error {
 	e, err := docker.Connect(ctx, p.engines, "")
 	if err != nil {
-		return fmt.Errorf("remove the network of the machines: %w", err)
+		return i18n.Errorf("remove the network of the machines: %w", err)
 	}
 	defer e.Close()
 	p.machines.RemoveKept(ctx, e)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
@@ -46,7 +47,7 @@ func checkProperties(t *template.Template) (err error) {
 			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{") // known when it is created
 			if f.Severe && !later && !told[text] {
 				told[text] = true
-				err = errors.Join(err, errors.New(text))
+				err = errors.Join(err, i18n.Errorf(text))
 			}
 		}
 	}

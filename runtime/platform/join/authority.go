@@ -9,7 +9,6 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"io/fs"
 	"math/big"
 	"net"
@@ -17,6 +16,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -45,20 +45,20 @@ func openAuthority(dir string) (*authority, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the certificate authority: %w", err)
+		return nil, i18n.Errorf("open the certificate authority: %w", err)
 	}
 	first, rest := pem.Decode(text)
 	second, _ := pem.Decode(rest)
 	if first == nil || second == nil {
-		return nil, fmt.Errorf("open the certificate authority: %s is damaged; its machines would not trust another one", file)
+		return nil, i18n.Errorf("open the certificate authority: %s is damaged; its machines would not trust another one", file)
 	}
 	cert, err := x509.ParseCertificate(first.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("open the certificate authority: %w", err)
+		return nil, i18n.Errorf("open the certificate authority: %w", err)
 	}
 	key, err := x509.ParseECPrivateKey(second.Bytes)
 	if err != nil {
-		return nil, fmt.Errorf("open the certificate authority: %w", err)
+		return nil, i18n.Errorf("open the certificate authority: %w", err)
 	}
 	return &authority{cert, key, string(pem.EncodeToMemory(first))}, nil
 }

@@ -3,7 +3,6 @@ package join
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -32,8 +32,8 @@ type Configurer interface {
 }
 
 var (
-	errNoMachine = errors.New("there is no such machine")
-	errStarting  = errors.New("the manager is starting")
+	errNoMachine = i18n.Errorf("there is no such machine")
+	errStarting  = i18n.Errorf("the manager is starting")
 )
 
 // connection lets the machines of a deployment join by the port of their manager.
@@ -53,7 +53,7 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 	address := m.Target[target.ManagerAddress]
 	_, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return nil, fmt.Errorf("the environment %s needs %s = HOST:PORT, by which its machines reach this manager",
+		return nil, i18n.Errorf("the environment %s needs %s = HOST:PORT, by which its machines reach this manager",
 			m.Origin.Environment, target.ManagerAddress)
 	}
 	with := Config{Plain: plain, Agents: func() map[string][]byte { return nil }}
@@ -75,7 +75,7 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 func Agents(m platform.Manager) (func() map[string][]byte, error) {
 	own, err := os.ReadFile(filepath.Join(filepath.Dir(m.Agent[0]), platform.AgentProgram))
 	if err != nil {
-		return nil, fmt.Errorf("new machines download their agent from here: %w; it is a part of every release", err)
+		return nil, i18n.Errorf("new machines download their agent from here: %w; it is a part of every release", err)
 	}
 	return func() map[string][]byte { return agents(m.Deployment, own) }, nil
 }
@@ -185,7 +185,7 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	case at == "" && p[target.AddressKey] != target.AddressPublic: // a host that only has a name
 		return settings, nil
 	case at == "":
-		return "", errors.New("it has no public address yet")
+		return "", i18n.Errorf("it has no public address yet")
 	}
 	return settings + "agent.ip-address-of-the-agent = " + at + "\n", nil
 }
@@ -198,11 +198,11 @@ func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) 
 	b.InImage, plain = install == "image", targetkeys.AgentReadsUserData(p)
 	switch conflicts := targetkeys.BootMistakes(p); {
 	case !slices.Contains([]string{"", "cloud-config", "properties", "multipart"}, format):
-		err = fmt.Errorf("%s must be cloud-config, properties or multipart, not %q", target.UserDataFormat, format)
+		err = i18n.Errorf("%s must be cloud-config, properties or multipart, not %q", target.UserDataFormat, format)
 	case !slices.Contains([]string{"", "download", "image"}, install):
-		err = fmt.Errorf("%s must be download or image, not %q", target.AgentInstall, install)
+		err = i18n.Errorf("%s must be download or image, not %q", target.AgentInstall, install)
 	case conflicts != nil:
-		err = errors.New(conflicts[0].Key + " " + conflicts[0].Text())
+		err = i18n.Errorf(conflicts[0].Key + " " + conflicts[0].Text())
 	case extra != "":
 		b.Extra, err = platform.ReadExtra(source, extra)
 	}

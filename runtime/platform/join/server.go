@@ -12,7 +12,6 @@ import (
 	"crypto/tls"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"log/slog"
@@ -24,6 +23,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/target"
@@ -77,10 +77,10 @@ const joined = "joined"
 func Start(c Config) (*Server, error) {
 	host, _, err := net.SplitHostPort(c.Address)
 	if err != nil {
-		return nil, fmt.Errorf("serve machines of clouds at %q: %w", c.Address, err)
+		return nil, i18n.Errorf("serve machines of clouds at %q: %w", c.Address, err)
 	}
 	if err := os.MkdirAll(filepath.Join(c.Dir, joined), 0o700); err != nil {
-		return nil, fmt.Errorf("serve machines of clouds: %w", err)
+		return nil, i18n.Errorf("serve machines of clouds: %w", err)
 	}
 	c.Patience, c.Unknown = cmp.Or(c.Patience, 10*time.Second), cmp.Or(c.Unknown, 256)
 	s := &Server{Config: c, unknown: make(chan struct{}, c.Unknown)}
@@ -89,12 +89,12 @@ func Start(c Config) (*Server, error) {
 	}
 	own, err := s.authority.server(host)
 	if err != nil {
-		return nil, fmt.Errorf("serve machines of clouds: %w", err)
+		return nil, i18n.Errorf("serve machines of clouds: %w", err)
 	}
 	s.offer()
 	s.secure = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}
 	if s.listener, err = net.Listen("tcp", c.Listen); err != nil {
-		return nil, fmt.Errorf("serve machines of clouds: %w; another program may use the port, or choose another one in the environment", err)
+		return nil, i18n.Errorf("serve machines of clouds: %w; another program may use the port, or choose another one in the environment", err)
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.requests = queue{conns: make(chan net.Conn), done: s.ctx.Done(), at: s.listener.Addr()}
@@ -300,7 +300,7 @@ func (s *Server) join(w http.ResponseWriter, r *http.Request) {
 		code, level = http.StatusForbidden, slog.LevelWarn
 	}
 	if !errors.Is(err, errExpired) { // such a token is not that of the present machine
-		s.Report(i.machine, fmt.Errorf("its agent cannot join: %w", err))
+		s.Report(i.machine, i18n.Errorf("its agent cannot join: %w", err))
 	}
 	s.Log.Log(r.Context(), level, "a machine may not join", "from", r.RemoteAddr, "error", err)
 	http.Error(w, err.Error(), code)

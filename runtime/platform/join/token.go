@@ -6,7 +6,6 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -22,9 +22,9 @@ const valid = 15 * time.Minute
 
 // The reasons to refuse a token. They say nothing about other machines.
 var (
-	errWrong   = errors.New("the token is wrong")
-	errExpired = errors.New("the token has expired")
-	errTaken   = errors.New("another machine has used the token; if that was not yours, undeploy this machine")
+	errWrong   = i18n.Errorf("the token is wrong")
+	errExpired = i18n.Errorf("the token has expired")
+	errTaken   = i18n.Errorf("another machine has used the token; if that was not yours, undeploy this machine")
 )
 
 // token returns the token of a machine: its own name, the end of its validity, both signed.
@@ -81,7 +81,7 @@ func (s *Server) admit(i invitation, secret string, now time.Time) error {
 		}
 	}
 	if err := atomicfile.Write(file, []byte(mark), 0o600); err != nil {
-		return fmt.Errorf("store who joined: %w", err)
+		return i18n.Errorf("store who joined: %w", err)
 	}
 	return nil
 }

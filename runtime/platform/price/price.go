@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
@@ -43,7 +44,7 @@ func Read(files fs.FS, handler string) (Table, error) {
 		err = properties.Err(v.Problems)
 	}
 	if err != nil {
-		return Table{}, fmt.Errorf("read prices: %w", err)
+		return Table{}, i18n.Errorf("read prices: %w", err)
 	}
 	t := Table{Date: v.Map[config.KeyDate], Currency: v.Map[config.KeyCurrency], prices: map[string]float64{}}
 	for key, value := range v.Map {

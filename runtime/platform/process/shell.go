@@ -3,7 +3,6 @@ package process
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/creack/pty"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
@@ -32,7 +32,7 @@ func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Term
 		return ended.ExitCode(), nil
 	}
 	if err != nil {
-		err = fmt.Errorf("open a shell on %s: %w", m.Key.Scope, err)
+		err = i18n.Errorf("open a shell on %s: %w", m.Key.Scope, err)
 	}
 	return 0, err
 }

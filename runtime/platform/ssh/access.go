@@ -3,11 +3,12 @@ package ssh
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
@@ -49,7 +50,7 @@ func (access) Relocate(properties map[string]string, keys string, bring func(str
 			properties[key], err = bring(key, content)
 		}
 		if err != nil {
-			return fmt.Errorf("copy the agent for %s: %w", key, err)
+			return i18n.Errorf("copy the agent for %s: %w", key, err)
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -40,7 +41,7 @@ type tunnels struct {
 func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (platform.Connection, error) {
 	tunneler, is := p.(Tunneler)
 	if !is {
-		return nil, errors.New("connect the agents: their machines have no SSH connection")
+		return nil, i18n.Errorf("connect the agents: their machines have no SSH connection")
 	}
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	c := &tunnels{manager: m, provider: p, tunneler: tunneler, stop: stop}
@@ -122,7 +123,7 @@ func (c *tunnels) keep(ctx context.Context, key target.Key) {
 // reasonOf returns an error without the name of its machine.
 func reasonOf(err error) error {
 	if known := (*target.Error)(nil); errors.As(err, &known) && !errors.Is(err, target.ErrSuperseded) {
-		return errors.New(known.Reason())
+		return i18n.Errorf(known.Reason())
 	}
 	return err
 }

@@ -4,11 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"os/exec"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // subscription is one that the user has logged in to with az.
@@ -23,7 +24,7 @@ func runCLI(ctx context.Context, result any, arguments ...string) error {
 	cmd.WaitDelay = time.Second // az leaves a process behind for its telemetry
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
-		return errors.New(strings.TrimSpace(string(exit.Stderr)))
+		return i18n.Errorf(strings.TrimSpace(string(exit.Stderr)))
 	}
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return err
@@ -41,9 +42,9 @@ func subscriptions(ctx context.Context) (list []subscription, err error) {
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case errors.Is(err, exec.ErrNotFound):
-		return nil, fmt.Errorf("%w: %w", errLogin, errNoCLI)
+		return nil, i18n.Errorf("%w: %w", errLogin, errNoCLI)
 	case err != nil:
-		return nil, fmt.Errorf("%w: %w", errLogin, err)
+		return nil, i18n.Errorf("%w: %w", errLogin, err)
 	case len(list) == 0:
 		return nil, errLogin
 	}

@@ -3,7 +3,6 @@ package azure
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
@@ -18,6 +17,8 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/resources/armresources"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // clients reach the services of a subscription.
@@ -153,7 +154,7 @@ func (p *provided) GetToken(ctx context.Context, o policy.TokenRequestOptions) (
 	}
 	var err error
 	if p.token, err = p.from.GetToken(ctx, o); err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("%w: %w", errLogin, err)
+		err = i18n.Errorf("%w: %w", errLogin, err)
 	}
 	return p.token, err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"regexp"
@@ -16,27 +15,28 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 var (
-	errNested  = errors.New("a machine of Azure cannot hold another one")
-	errTaken   = errors.New("another machine uses the volume")
-	errOthers  = errors.New("a disk with the name of the volume belongs to something else")
-	errForeign = errors.New("a resource with the name of the machine does not have its tags")
-	errNoCLI   = errors.New("az, the command of Azure, is not installed")
-	errLogin   = errors.New("this host has no account of Azure")
-	errUsed    = errors.New("it is not empty any more")
-	errQuota   = errors.New("the quota is exhausted")
-	errSize    = errors.New("the size is not available")
-	errImage   = errors.New("the image does not exist")
-	errSubnet  = errors.New("the subnet does not exist")
+	errNested  = i18n.Errorf("a machine of Azure cannot hold another one")
+	errTaken   = i18n.Errorf("another machine uses the volume")
+	errOthers  = i18n.Errorf("a disk with the name of the volume belongs to something else")
+	errForeign = i18n.Errorf("a resource with the name of the machine does not have its tags")
+	errNoCLI   = i18n.Errorf("az, the command of Azure, is not installed")
+	errLogin   = i18n.Errorf("this host has no account of Azure")
+	errUsed    = i18n.Errorf("it is not empty any more")
+	errQuota   = i18n.Errorf("the quota is exhausted")
+	errSize    = i18n.Errorf("the size is not available")
+	errImage   = i18n.Errorf("the image does not exist")
+	errSubnet  = i18n.Errorf("the subnet does not exist")
 
-	errElsewhere    = errors.New("in another location")
-	errUnfit        = errors.New("the machine would be refused")
-	errUnregistered = errors.New("the subscription is not registered for")
-	errSubscription = errors.New("az does not know the subscription")
-	errLocation     = errors.New("the subscription has no such location")
+	errElsewhere    = i18n.Errorf("in another location")
+	errUnfit        = i18n.Errorf("the machine would be refused")
+	errUnregistered = i18n.Errorf("the subscription is not registered for")
+	errSubscription = i18n.Errorf("az does not know the subscription")
+	errLocation     = i18n.Errorf("the subscription has no such location")
 )
 
 // failure converts an error to an Error with its class (TG-114); nil stays nil.
@@ -114,7 +114,7 @@ func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 	}
 	if text, err := runtime.Payload(r); err == nil && json.Unmarshal(text, &body) == nil && body.Description != "" {
 		reason, _, _ := strings.Cut(body.Description, "Trace ID:") // identifiers follow
-		e.Err = errors.New(strings.TrimSpace(reason))
+		e.Err = i18n.Errorf(strings.TrimSpace(reason))
 	}
 }
 
@@ -130,9 +130,9 @@ var busyCode = regexp.MustCompile(
 // answered classifies an error of Resource Manager and of the services behind it.
 func answered(e *target.Error, answer *azcore.ResponseError) {
 	message := messageOf(answer)
-	e.Err = fmt.Errorf("%s: %s", answer.ErrorCode, message)
+	e.Err = i18n.Errorf("%s: %s", answer.ErrorCode, message)
 	if answer.ErrorCode == "" {
-		e.Err = errors.New(message)
+		e.Err = i18n.Errorf(message)
 	}
 	e.Code = answer.ErrorCode
 	if r := answer.RawResponse; r != nil {

@@ -2,12 +2,13 @@ package azure
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // imageFacts describe an image. What Azure does not say is zero.
@@ -66,7 +67,7 @@ func (at site) findVersion(ctx context.Context) (*armcompute.VirtualMachineImage
 		return !is(i.Version, "latest") && !is(v.Name, *i.Version)
 	})
 	if len(list) == 0 {
-		return nil, fmt.Errorf("%w in %s: %s", errImage, at.location, nameOfImage(i))
+		return nil, i18n.Errorf("%w in %s: %s", errImage, at.location, nameOfImage(i))
 	}
 	numbers := func(v version) (parts []int) {
 		for part := range strings.SplitSeq(text(v.Name), ".") {

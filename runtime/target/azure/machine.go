@@ -2,7 +2,6 @@ package azure
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/resources/armresources"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -345,7 +345,7 @@ func (at site) next(ctx context.Context) (again time.Duration, err error) {
 	case at.ownsFirewall() && p.firewallState() != succeeded:
 		return partTime, nil
 	case at.ownsFirewall() && !at.spec.Identifies(at.spec.ID, labels(p.firewall.Tags)):
-		return 0, fmt.Errorf("%w: %s", errForeign, at.name)
+		return 0, i18n.Errorf("%w: %s", errForeign, at.name)
 	case at.hasStaleRules(p):
 		return partTime, at.putFirewall(ctx, p.firewall)
 	case p.card == nil || p.cardState() == failed:
@@ -382,7 +382,7 @@ func (h *Handler) Destroy(ctx context.Context, spec target.Spec) error {
 func (at site) remove(ctx context.Context, p parts) error {
 	for _, tags := range p.tags() { // they were found by their name only
 		if !at.spec.Identifies(at.spec.ID, labels(tags)) {
-			return fmt.Errorf("%w: %s", errForeign, at.name)
+			return i18n.Errorf("%w: %s", errForeign, at.name)
 		}
 	}
 	if err := at.markEnding(ctx, p.firewall); err != nil {

@@ -2,13 +2,13 @@ package azure
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -49,7 +49,7 @@ func (at site) subnetID(ctx context.Context) (string, error) {
 	case !is(network.Properties.ProvisioningState, succeeded):
 		return "", nil
 	case len(network.Properties.Subnets) == 0:
-		return "", fmt.Errorf("%w in the network %s", errSubnet, text(network.Name))
+		return "", i18n.Errorf("%w in the network %s", errSubnet, text(network.Name))
 	}
 	subnets := network.Properties.Subnets // another target of the deployment may have named it
 	i := slices.IndexFunc(subnets, func(s *armnetwork.Subnet) bool { return is(s.Name, at.subnet) })

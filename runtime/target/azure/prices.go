@@ -2,13 +2,13 @@ package azure
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 	"regexp"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/runtime"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -84,5 +84,5 @@ func (h *Handler) meters(ctx context.Context, filter string) (list []meter, err 
 		}
 		next = page.NextPageLink
 	}
-	return nil, fmt.Errorf("the price list has more than %d pages for one part", mostPages)
+	return nil, i18n.Errorf("the price list has more than %d pages for one part", mostPages)
 }

@@ -2,11 +2,11 @@ package azure
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -36,7 +36,7 @@ func (at site) probeServices(ctx context.Context) error {
 			return err
 		}
 		if is(p.RegistrationState, "NotRegistered") || is(p.RegistrationState, "Unregistered") {
-			return fmt.Errorf("%w %s", errUnregistered, namespace)
+			return i18n.Errorf("%w %s", errUnregistered, namespace)
 		}
 	}
 	return nil
@@ -76,7 +76,7 @@ func (at site) probeMachine(ctx context.Context) error {
 // checkFit returns an error if Azure would refuse the virtual machine, when its address and volumes are paid for.
 func (s settings) checkFit(z size, i imageFacts) error {
 	unfit := func(format string, a ...any) error {
-		return fmt.Errorf("%w: "+format, append([]any{errUnfit}, a...)...)
+		return i18n.Errorf("%w: "+format, append([]any{errUnfit}, a...)...)
 	}
 	switch {
 	case z.processor != "" && i.processor != "" && z.processor != i.processor:

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -60,7 +61,7 @@ func (p *proposer) askSubscription(ctx context.Context) error {
 		return q.Value == "" || strings.EqualFold(s.ID, q.Value) || strings.EqualFold(s.Name, q.Value)
 	})
 	if i < 0 {
-		return fmt.Errorf("%w: %s", errSubscription, q.Value)
+		return i18n.Errorf("%w: %s", errSubscription, q.Value)
 	}
 	s := list[i]
 	q.Value, p.subscription, p.login, p.public = s.ID, s.ID, login{from: "cli", tenant: s.TenantID}, true
@@ -97,7 +98,7 @@ func (p *proposer) askLocation(ctx context.Context) error {
 	}
 	q.Value = regionName(q.Value)
 	if !slices.ContainsFunc(q.Choices, func(c target.Choice) bool { return c.Value == q.Value }) {
-		return fmt.Errorf("%w: %s", errLocation, q.Value)
+		return i18n.Errorf("%w: %s", errLocation, q.Value)
 	}
 	p.location = q.Value
 	p.set(keyLocation, p.location, "")
@@ -176,7 +177,7 @@ func (p *proposer) askImage(ctx context.Context) error {
 	}
 	name := cmp.Or(q.Value, debian+sku+":latest")
 	if p.image = imageOf(name); p.image == nil {
-		return fmt.Errorf("%w: %q is neither an id nor publisher:offer:sku:version", errImage, name)
+		return i18n.Errorf("%w: %q is neither an id nor publisher:offer:sku:version", errImage, name)
 	}
 	facts, err := p.readImage(ctx)
 	if err != nil {

@@ -2,12 +2,12 @@ package azure
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -86,7 +86,7 @@ func usagesOf(quotas []quota, s size) (list []target.Usage) {
 func checkRoom(quotas []quota, s size) error {
 	for _, u := range usagesOf(quotas, s) {
 		if u.Limit >= 0 && u.Used+u.Each > u.Limit {
-			return fmt.Errorf("%w: %s: %d of %d are used, a machine needs %d", errQuota, u.Name, u.Used, u.Limit,
+			return i18n.Errorf("%w: %s: %d of %d are used, a machine needs %d", errQuota, u.Name, u.Used, u.Limit,
 				u.Each)
 		}
 	}

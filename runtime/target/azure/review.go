@@ -11,6 +11,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -60,12 +61,12 @@ func (at site) givenSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFor
 			}
 		}
 	}
-	return nil, fmt.Errorf("%w in the network %s: %s", errSubnet, text(network.Name), at.subnet)
+	return nil, i18n.Errorf("%w in the network %s: %s", errSubnet, text(network.Name), at.subnet)
 }
 
 // elsewhere returns the error for a resource that machines cannot use because of its location.
 func (at site) elsewhere(what string, location *string) error {
-	return fmt.Errorf("%s is %w: %s, not %s", what, errElsewhere, text(location), at.location)
+	return i18n.Errorf("%s is %w: %s, not %s", what, errElsewhere, text(location), at.location)
 }
 
 // Review implements target.Reviewer.

@@ -2,7 +2,6 @@ package azure
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -77,9 +77,9 @@ func (at site) sizeAmong(list []size) (size, error) {
 	i := slices.IndexFunc(list, func(s size) bool { return strings.EqualFold(s.name, at.size) })
 	switch {
 	case i < 0:
-		return size{}, fmt.Errorf("%w in %s: %s", errSize, at.location, at.size)
+		return size{}, i18n.Errorf("%w in %s: %s", errSize, at.location, at.size)
 	case list[i].restricted:
-		return size{}, fmt.Errorf("%w in %s for this subscription: %s", errSize, at.location, at.size)
+		return size{}, i18n.Errorf("%w in %s for this subscription: %s", errSize, at.location, at.size)
 	}
 	return list[i], nil
 }

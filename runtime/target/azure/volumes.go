@@ -11,6 +11,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/to"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -101,7 +102,7 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 		return text(disk.Name), disk, nil
 	}
 	if name == "" {
-		return "", nil, fmt.Errorf("%w: %s", errOthers, at.volumeName(v))
+		return "", nil, i18n.Errorf("%w: %s", errOthers, at.volumeName(v))
 	}
 	return name, nil, nil
 }
@@ -134,7 +135,7 @@ func (at site) dataDisks(ctx context.Context) (list []*armcompute.DataDisk, read
 		case disk == nil:
 			return nil, false, at.makeDisk(ctx, name, v)
 		case text(disk.ManagedBy) != "":
-			return nil, false, fmt.Errorf("%w: %s", errTaken, name)
+			return nil, false, i18n.Errorf("%w: %s", errTaken, name)
 		case disk.Properties == nil || !is(disk.Properties.ProvisioningState, succeeded):
 			return nil, false, nil
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -46,11 +47,11 @@ func FirewallOf(properties map[string]string) (Firewall, error) {
 	f := Firewall{SSH: target.OverSSH(properties)}
 	var err error
 	if f.Allow, err = targetkeys.ParseAllow(properties[target.AllowKey]); err != nil {
-		return f, fmt.Errorf("%s %w", target.AllowKey, err)
+		return f, i18n.Errorf("%s %w", target.AllowKey, err)
 	}
 	ports, err := model.OpenPorts(properties[target.PortsKey])
 	if err != nil {
-		return f, fmt.Errorf("%s %w", target.PortsKey, err)
+		return f, i18n.Errorf("%s %w", target.PortsKey, err)
 	}
 	for _, p := range ports {
 		f.Ports = append(f.Ports, Port{p.Machine, p.Protocol})

@@ -3,8 +3,9 @@ package cloud
 import (
 	"bytes"
 	"compress/gzip"
-	"fmt"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // UserData returns user data within the limit of a cloud. Longer text is compressed, which cloud-init accepts (its documentation,
@@ -18,7 +19,7 @@ func UserData(text string, most int) ([]byte, error) {
 	_, _ = w.Write([]byte(text))                          // a buffer takes everything
 	_ = w.Close()
 	if b.Len() > most {
-		return nil, fmt.Errorf("the user data have %d bytes, %d compressed; the limit of this cloud is %d", len(text), b.Len(), most)
+		return nil, i18n.Errorf("the user data have %d bytes, %d compressed; the limit of this cloud is %d", len(text), b.Len(), most)
 	}
 	return b.Bytes(), nil
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	_ "embed"
-	"fmt"
 	"maps"
 	"math"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
@@ -79,7 +79,7 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 	for _, item := range targetkeys.Items(p[target.PortsKey]) {
 		published, err := model.ParsePublishedPort(item)
 		if err != nil {
-			return w, invalid(s, target.PortsKey, fmt.Errorf("%s %w", item, err))
+			return w, invalid(s, target.PortsKey, i18n.Errorf("%s %w", item, err))
 		}
 		w.Ports = append(w.Ports, published)
 	}
@@ -90,7 +90,7 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 	}
 	cpus, err := strconv.ParseFloat(cmp.Or(p[CPUsKey], "0"), 64)
 	if err != nil || math.IsNaN(cpus) || cpus < 0 || cpus > 1e6 {
-		return w, invalid(s, CPUsKey, fmt.Errorf("it must be a number such as 0.5, not %q", p[CPUsKey]))
+		return w, invalid(s, CPUsKey, i18n.Errorf("it must be a number such as 0.5, not %q", p[CPUsKey]))
 	}
 	w.MilliCPU = int64(math.Round(cpus * 1000))
 	return w, nil
@@ -99,7 +99,7 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 func invalid(s target.Spec, key string, err error) error {
 	return &target.Error{
 		Op: "describe the machine", Target: s.Properties["handler"], Scope: s.Key.Scope, Class: target.Invalid,
-		Err: fmt.Errorf("%s: %w", key, err),
+		Err: i18n.Errorf("%s: %w", key, err),
 	}
 }
 

@@ -3,13 +3,14 @@ package ec2
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // size is an instance type.
@@ -49,7 +50,7 @@ func (c *session) describeSize(ctx context.Context) (size, error) {
 	names := []types.InstanceType{types.InstanceType(c.size)}
 	found, err := c.sizes(ctx, &ec2.DescribeInstanceTypesInput{InstanceTypes: names})
 	if len(found) == 0 {
-		return size{}, cmp.Or(err, fmt.Errorf("%w size %s in %s", errMissing, c.size, c.region))
+		return size{}, cmp.Or(err, i18n.Errorf("%w size %s in %s", errMissing, c.size, c.region))
 	}
 	return found[0], nil
 }
@@ -59,7 +60,7 @@ func (c *session) describeSize(ctx context.Context) (size, error) {
 func (c *session) describeImage(ctx context.Context) (types.Image, error) {
 	out, err := c.api.DescribeImages(ctx, &ec2.DescribeImagesInput{ImageIds: []string{c.image}})
 	if err != nil || len(out.Images) == 0 {
-		return types.Image{}, cmp.Or(err, fmt.Errorf("%w image %s in %s", errMissing, c.image, c.region))
+		return types.Image{}, cmp.Or(err, i18n.Errorf("%w image %s in %s", errMissing, c.image, c.region))
 	}
 	return out.Images[0], nil
 }
@@ -90,7 +91,7 @@ func (c *session) snapshotSize(ctx context.Context, id string) (int, error) {
 		return 0, nil
 	}
 	if err != nil || len(out.Snapshots) == 0 {
-		return 0, cmp.Or(err, fmt.Errorf("%w snapshot %s", errMissing, id))
+		return 0, cmp.Or(err, i18n.Errorf("%w snapshot %s", errMissing, id))
 	}
 	return int(aws.ToInt32(out.Snapshots[0].VolumeSize)), nil
 }

@@ -10,20 +10,21 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/smithy-go"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 var (
-	errAccount  = errors.New("the account cannot be used")
-	errBusy     = errors.New("something is in use")
-	errDeleting = errors.New("the machine is being destroyed")
-	errGone     = errors.New("the machine is gone")
-	errInvalid  = errors.New("the machine cannot be requested")
-	errMissing  = errors.New("there is no")
-	errNested   = errors.New("an instance cannot be a machine on another machine")
-	errZone     = errors.New("the volume cannot be attached")
+	errAccount  = i18n.Errorf("the account cannot be used")
+	errBusy     = i18n.Errorf("something is in use")
+	errDeleting = i18n.Errorf("the machine is being destroyed")
+	errGone     = i18n.Errorf("the machine is gone")
+	errInvalid  = i18n.Errorf("the machine cannot be requested")
+	errMissing  = i18n.Errorf("there is no")
+	errNested   = i18n.Errorf("an instance cannot be a machine on another machine")
+	errZone     = i18n.Errorf("the volume cannot be attached")
 
-	errNoDefaultNetwork = errors.New("the region has no default network")
+	errNoDefaultNetwork = i18n.Errorf("the region has no default network")
 )
 
 // Error codes that change what is done next.

@@ -2,13 +2,13 @@ package ec2
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -40,7 +40,7 @@ func deploymentOf(labels map[string]string) (target.Key, bool) {
 func (c *session) firewall() (cloud.Firewall, error) {
 	f, err := cloud.FirewallOf(c.spec.Properties)
 	if err != nil {
-		err = fmt.Errorf("%w: %w", errInvalid, err)
+		err = i18n.Errorf("%w: %w", errInvalid, err)
 	}
 	return f, err
 }
@@ -92,7 +92,7 @@ func (c *session) makeGroup(ctx context.Context, vpc string, own ownGroup) (stri
 		return *out.GroupId, c.setRules(ctx, types.SecurityGroup{GroupId: out.GroupId}, own)
 	}
 	if !c.isOwn(found[0]) {
-		return "", fmt.Errorf("%w: the security group %s lacks the labels of this deployment; delete it",
+		return "", i18n.Errorf("%w: the security group %s lacks the labels of this deployment; delete it",
 			errInvalid, own.name)
 	}
 	return *found[0].GroupId, c.setRules(ctx, found[0], own)

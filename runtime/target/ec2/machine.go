@@ -3,7 +3,6 @@ package ec2
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -116,7 +116,7 @@ func (c *session) launch(ctx context.Context, ended []types.Instance) (*types.In
 			return found, err
 		}
 	}
-	return nil, errors.New("too many instances of this machine ended")
+	return nil, i18n.Errorf("too many instances of this machine ended")
 }
 
 // launchWith returns the instance of a request; nil if that of its token has ended.

@@ -2,13 +2,14 @@ package ec2
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // exit is how a subnet reaches what is outside its network.
@@ -75,7 +76,7 @@ func (c *session) findSubnet(ctx context.Context) (types.Subnet, error) {
 	missing := errNoDefaultNetwork
 	if c.subnet != "" {
 		in = &ec2.DescribeSubnetsInput{SubnetIds: []string{c.subnet}}
-		missing = fmt.Errorf("%w subnet %s", errMissing, c.subnet)
+		missing = i18n.Errorf("%w subnet %s", errMissing, c.subnet)
 	}
 	out, err := c.api.DescribeSubnets(ctx, in)
 	if err != nil {
@@ -118,7 +119,7 @@ func (c *session) givenGroups(ctx context.Context, s types.Subnet) ([]types.Secu
 	for _, name := range filter.Values {
 		is := func(g types.SecurityGroup) bool { return *g.GroupId == name || aws.ToString(g.GroupName) == name }
 		if err == nil && !slices.ContainsFunc(found, is) {
-			err = fmt.Errorf("%w security group %s in the network of the subnet %s", errMissing, name, *s.SubnetId)
+			err = i18n.Errorf("%w security group %s in the network of the subnet %s", errMissing, name, *s.SubnetId)
 		}
 	}
 	return found, err

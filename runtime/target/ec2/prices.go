@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -100,7 +100,7 @@ func (h *Handler) FetchPrices(
 			prices.Of[p] = found[0]
 		default:
 			unknown = cmp.Or(unknown,
-				fmt.Errorf("%w single price of the %s %s in %s", errMissing, p.Kind, p.Name, p.Place))
+				i18n.Errorf("%w single price of the %s %s in %s", errMissing, p.Kind, p.Name, p.Place))
 		}
 	}
 	return prices, c.failure(unknown)

@@ -2,7 +2,6 @@ package ec2
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -60,7 +60,7 @@ func dryRunError(err error) error {
 
 func (c *session) checkProcessor(image types.Image, processor string) error {
 	if has := processorOf(image); (has == "amd64" || has == "arm64") && has != processor {
-		return fmt.Errorf("%w: the image %s is for %s, the size %s for %s", errInvalid, c.image, has, c.size, processor)
+		return i18n.Errorf("%w: the image %s is for %s, the size %s for %s", errInvalid, c.image, has, c.size, processor)
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -139,7 +140,7 @@ func (p *proposer) askRegion(ctx context.Context) error {
 	case p.region == "":
 		return nil
 	case names != nil && !slices.Contains(names, p.region):
-		return fmt.Errorf("%w region %s in this account; it has %s", errMissing, p.region, strings.Join(names, ", "))
+		return i18n.Errorf("%w region %s in this account; it has %s", errMissing, p.region, strings.Join(names, ", "))
 	}
 	p.set(keyRegion, p.region, "")
 	p.forget()

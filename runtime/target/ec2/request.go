@@ -3,7 +3,6 @@ package ec2
 import (
 	"context"
 	"encoding/base64"
-	"fmt"
 	"math"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
@@ -21,7 +21,7 @@ const nameLimit = 63
 func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesInput, error) {
 	data, err := cloud.UserData(c.spec.UserData, userDataLimit)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errInvalid, err)
+		return nil, i18n.Errorf("%w: %w", errInvalid, err)
 	}
 	own := c.spec.Labels()
 	own["Name"] = c.spec.Key.Name(nameLimit)
@@ -65,7 +65,7 @@ func (c *session) request(ctx context.Context, dryRun bool) (*ec2.RunInstancesIn
 func (c *session) resizedDisk(ctx context.Context) ([]types.BlockDeviceMapping, error) {
 	image, err := c.describeImage(ctx)
 	if least := systemDiskOf(image).gb; c.systemDisk < least {
-		err = fmt.Errorf("%w: %s is %d, but the image has %d GB", errInvalid, keySystemDisk, c.systemDisk, least)
+		err = i18n.Errorf("%w: %s is %d, but the image has %d GB", errInvalid, keySystemDisk, c.systemDisk, least)
 	}
 	gb := int32(min(c.systemDisk, math.MaxInt32))
 	ebs := &types.EbsBlockDevice{VolumeSize: &gb, DeleteOnTermination: aws.Bool(true)}

@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -15,6 +14,9 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/roboconf/workbench/internal/i18n"
+
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/smithy-go"
 )
@@ -80,7 +82,7 @@ func (c *session) askOnce(ctx context.Context, s service, operation string, body
 	r.Header.Set("X-Amz-Target", s.prefix+"."+operation)
 	keys, err := c.account.Credentials.Retrieve(ctx)
 	if err != nil {
-		return fmt.Errorf("%w: %w", errAccount, err)
+		return i18n.Errorf("%w: %w", errAccount, err)
 	}
 	sum := sha256.Sum256(body)
 	err = v4.NewSigner().SignHTTP(ctx, keys, r, hex.EncodeToString(sum[:]), s.signing, s.region, time.Now())

@@ -3,7 +3,6 @@ package ec2
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"maps"
 	"net/http"
@@ -16,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -56,7 +56,7 @@ func (c *session) login(ctx context.Context) (err error) {
 	c.account = aws.Config{Region: c.region, HTTPClient: client{c.h.http}}
 	if c.profile != "" || c.endpoint == "" {
 		if c.account, err = c.h.account(ctx, c.profile, c.region); err != nil {
-			return fmt.Errorf("%w: %w", errAccount, err)
+			return i18n.Errorf("%w: %w", errAccount, err)
 		}
 	}
 	if c.profile == "" {

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -82,12 +83,12 @@ func (c *session) find(ctx context.Context, v volume) (*types.Volume, error) {
 func (c *session) findByID(ctx context.Context, id string) (*types.Volume, error) {
 	found, err := c.usable(ctx, with("volume-id", id))
 	if err != nil || len(found) == 0 {
-		return nil, cmp.Or(err, fmt.Errorf("%w volume %s", errMissing, id))
+		return nil, cmp.Or(err, i18n.Errorf("%w volume %s", errMissing, id))
 	}
 	v, anyInstance := volumeOf(found[0]), c.spec
 	anyInstance.Key.Scope = v.Labels[target.LabelScope]
 	if !v.Unlabelled() && v.Labels[target.LabelDomain] != c.spec.Key.Domain && !anyInstance.Owns(v.Labels) {
-		return nil, fmt.Errorf("%w: the volume %s belongs to %s in %s", errInvalid, id, v.Labels[target.LabelApp],
+		return nil, i18n.Errorf("%w: the volume %s belongs to %s in %s", errInvalid, id, v.Labels[target.LabelApp],
 			cmp.Or(v.Labels[target.LabelEnvironment], v.Labels[target.LabelDomain]))
 	}
 	return &found[0], nil
@@ -148,11 +149,11 @@ func (c *session) mount(ctx context.Context, i types.Instance, v volume) (bool, 
 	id, zone := aws.ToString(found.VolumeId), aws.ToString(i.Placement.AvailabilityZone)
 	switch {
 	case aws.ToString(found.AvailabilityZone) != zone:
-		return false, fmt.Errorf("%w: the volume %s is in %s, the machine in %s", errZone, id, aws.ToString(found.AvailabilityZone), zone)
+		return false, i18n.Errorf("%w: the volume %s is in %s, the machine in %s", errZone, id, aws.ToString(found.AvailabilityZone), zone)
 	case found.State == types.VolumeStateAvailable:
 		_, err = c.api.AttachVolume(ctx, &ec2.AttachVolumeInput{VolumeId: &id, InstanceId: i.InstanceId, Device: aws.String(v.device)})
 	case len(found.Attachments) > 0 && aws.ToString(found.Attachments[0].InstanceId) != *i.InstanceId:
-		err = fmt.Errorf("%w: the volume %s is attached to %s", errBusy, id, aws.ToString(found.Attachments[0].InstanceId))
+		err = i18n.Errorf("%w: the volume %s is attached to %s", errBusy, id, aws.ToString(found.Attachments[0].InstanceId))
 	}
 	return false, err
 }
@@ -186,9 +187,9 @@ func (c *session) checkNewVolume(ctx context.Context, v volume) (err error) {
 	least, most := targetkeys.EBSLimits(v.kind)
 	switch gb, key := cmp.Or(v.size, snapshot), keyFor(keyVolumeSize, v.name); {
 	case gb < snapshot:
-		return fmt.Errorf("%w: %s is %d, but the snapshot %s has %d GB", errInvalid, key, gb, v.source, snapshot)
+		return i18n.Errorf("%w: %s is %d, but the snapshot %s has %d GB", errInvalid, key, gb, v.source, snapshot)
 	case gb > 0 && (gb < least || gb > most):
-		return fmt.Errorf("%w: %s must be from %d to %d for the type %s, not %d",
+		return i18n.Errorf("%w: %s must be from %d to %d for the type %s, not %d",
 			errInvalid, key, least, most, v.kind, gb)
 	}
 	return nil
@@ -238,7 +239,7 @@ func (c *session) release(ctx context.Context) error {
 		switch {
 		case err != nil:
 		case d.State == types.VolumeStateCreating:
-			err = fmt.Errorf("%w: the volume %s is being created", errBusy, *d.VolumeId)
+			err = i18n.Errorf("%w: the volume %s is being created", errBusy, *d.VolumeId)
 		case d.State == types.VolumeStateAvailable:
 			err = c.remove(ctx, *d.VolumeId)
 		case len(d.Attachments) > 0 && !aws.ToBool(d.Attachments[0].DeleteOnTermination):

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -79,18 +80,18 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 		return nil, err
 	}
 	if !h.script.Nested && strings.Count(s.Key.Scope, "/") > 1 {
-		return nil, failed(target.Invalid, errors.New("only root instances can be machines here"))
+		return nil, failed(target.Invalid, i18n.Errorf("only root instances can be machines here"))
 	}
 	m := h.machines[s.Key]
 	if m != nil && (m.phase == target.Deleting || m.phase == target.Absent) {
-		return nil, &target.Error{Class: target.Conflict, Retry: true, Err: errors.New("the machine is being destroyed")}
+		return nil, &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("the machine is being destroyed")}
 	}
 	if m != nil {
 		return m, nil
 	}
 	want, _ := h.read(s.Properties)
 	if h.script.Quota > 0 && len(h.machines)+want.size > h.script.Quota {
-		return nil, failed(target.Quota, fmt.Errorf("%d of %d machines are used, %d more are needed", len(h.machines), h.script.Quota, want.size))
+		return nil, failed(target.Quota, i18n.Errorf("%d of %d machines are used, %d more are needed", len(h.machines), h.script.Quota, want.size))
 	}
 	h.made[s.Key]++
 	id := fnv.New64a()
@@ -134,7 +135,7 @@ func (h *handler) Advance(ctx context.Context, s target.Spec, _ target.Machine) 
 		m := h.machines[s.Key]
 		switch {
 		case m == nil:
-			return "", failed(target.NotFound, errors.New("no such machine"))
+			return "", failed(target.NotFound, i18n.Errorf("no such machine"))
 		case m.phase == target.Stopped:
 			m.phase, m.reason, m.boots = target.Creating, "", h.now().Add(h.longer(m, h.script.Boot))
 			again = m.boots.Sub(h.now())
@@ -196,7 +197,7 @@ func (h *handler) Relabel(ctx context.Context, s target.Spec) error {
 	return h.call(ctx, "relabel", s.Key, func() (string, error) {
 		m := h.find(s.Key)
 		if m == nil {
-			return "", failed(target.NotFound, errors.New("no such machine"))
+			return "", failed(target.NotFound, i18n.Errorf("no such machine"))
 		}
 		m.origin = s.Origin
 		return m.phase.String(), nil
@@ -210,10 +211,10 @@ func (h *handler) admit(properties map[string]string) error {
 		return failed(target.Invalid, err)
 	}
 	if h.script.User != "" && (want.user != h.script.User || want.password != h.script.Password) {
-		return failed(target.Credentials, fmt.Errorf("the account %q has no access", want.user))
+		return failed(target.Credentials, i18n.Errorf("the account %q has no access", want.user))
 	}
 	if h.script.Images != nil && !slices.Contains(h.script.Images, want.image) {
-		return failed(target.NotFound, fmt.Errorf("there is no image %q", want.image))
+		return failed(target.NotFound, i18n.Errorf("there is no image %q", want.image))
 	}
 	return nil
 }
@@ -275,14 +276,14 @@ func (h *handler) withDetails(op string, k target.Key, err error) error {
 // scripted returns the failure of a call. late is a failure that is returned after the work was done.
 func (h *handler) scripted(op string, k target.Key) (now, late error) {
 	if h.blind {
-		return failed(target.Unavailable, errors.New("the network is gone")), nil
+		return failed(target.Unavailable, i18n.Errorf("the network is gone")), nil
 	}
 	if second := h.now().Truncate(time.Second); h.script.Rate > 0 {
 		if second != h.second {
 			h.second, h.inSecond = second, 0
 		}
 		if h.inSecond++; h.inSecond > h.script.Rate {
-			return &target.Error{Class: target.Throttled, Err: errors.New("too many calls"), Wait: second.Add(time.Second).Sub(h.now())}, nil
+			return &target.Error{Class: target.Throttled, Err: i18n.Errorf("too many calls"), Wait: second.Add(time.Second).Sub(h.now())}, nil
 		}
 	}
 	for n, f := range h.script.Failures {
@@ -293,7 +294,7 @@ func (h *handler) scripted(op string, k target.Key) (now, late error) {
 		if at := h.counts[n]; at <= f.Skip || f.Times > 0 && at > f.Skip+f.Times {
 			continue
 		}
-		err := &target.Error{Class: f.Class, Retry: f.Retry, Wait: f.Wait, Err: fmt.Errorf("scripted failure: %s", f.Class)}
+		err := &target.Error{Class: f.Class, Retry: f.Retry, Wait: f.Wait, Err: i18n.Errorf("scripted failure: %s", f.Class)}
 		if f.Late {
 			return nil, err
 		}

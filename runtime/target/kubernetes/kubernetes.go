@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 	"github.com/roboconf/workbench/runtime/target/cluster"
@@ -187,7 +188,7 @@ func checkRights(ctx context.Context, c *kubeapi.Client) error {
 	}
 	return &target.Error{
 		Class: target.Credentials, Code: string(kubeapi.NoRight), Advice: kubeapi.RoleAdvice,
-		Err: fmt.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, few(denied)),
+		Err: i18n.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, few(denied)),
 	}
 }
 

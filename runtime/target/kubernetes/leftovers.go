@@ -2,9 +2,9 @@ package kubernetes
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
@@ -90,7 +90,7 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 		kinds := leftoverKinds()
 		at := slices.IndexFunc(kinds, func(k leftoverKind) bool { return k.name == l.Kind })
 		if at < 0 {
-			return &target.Error{Class: target.Invalid, Err: fmt.Errorf("machines of Kubernetes leave no %s", l.Kind)}
+			return &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines of Kubernetes leave no %s", l.Kind)}
 		}
 		o := kinds[at].blank()
 		_, err := c.Get(ctx, l.ID, o)

@@ -2,12 +2,11 @@ package kubernetes
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
@@ -34,7 +33,7 @@ func (h *Handler) existing(
 			return err
 		}
 		if set == nil {
-			return &target.Error{Class: target.NotFound, Err: fmt.Errorf("the StatefulSet %s is gone", nameOf(s.Key))}
+			return &target.Error{Class: target.NotFound, Err: i18n.Errorf("the StatefulSet %s is gone", nameOf(s.Key))}
 		}
 		return run(c, set)
 	})
@@ -50,14 +49,14 @@ func (h *Handler) running(
 			return err
 		}
 		if waiting != "" {
-			return errors.New("it does not run, but is " + waiting)
+			return i18n.Errorf("it does not run, but is " + waiting)
 		}
 		return run(c, pod)
 	})
 }
 
 func busy(format string, args ...any) error {
-	return &target.Error{Class: target.Conflict, Retry: true, Err: fmt.Errorf(format, args...)}
+	return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf(format, args...)}
 }
 
 // Create implements target.Handler. Names follow from the key, so a repeated request cannot double anything.
@@ -118,7 +117,7 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 		case secret && b.spec.UserData == "" && stored != nil:
 			continue
 		case secret && b.spec.UserData == "":
-			return errors.New("the " + title(o) + " with the settings of the agent is gone; replace the machine")
+			return i18n.Errorf("the " + title(o) + " with the settings of the agent is gone; replace the machine")
 		}
 		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
 		if err := c.Apply(ctx, o); err != nil {

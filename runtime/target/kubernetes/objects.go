@@ -2,8 +2,6 @@ package kubernetes
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -12,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
@@ -72,7 +71,7 @@ func title(o kubeapi.Object) string { return o.Resource().Kind + " " + o.Metadat
 func taken(o kubeapi.Object) error {
 	return &target.Error{
 		Class: target.Conflict, Advice: "remove it, or use another namespace",
-		Err: fmt.Errorf("the %s exists, but was not made for this machine", title(o)),
+		Err: i18n.Errorf("the %s exists, but was not made for this machine", title(o)),
 	}
 }
 
@@ -117,7 +116,7 @@ type blueprint struct {
 
 func design(s target.Spec) (*blueprint, error) {
 	if strings.Count(s.Key.Scope, "/") > 1 {
-		return nil, &target.Error{Class: target.Invalid, Err: errors.New("a pod cannot run inside another machine")}
+		return nil, &target.Error{Class: target.Invalid, Err: i18n.Errorf("a pod cannot run inside another machine")}
 	}
 	r := cloud.Read(description(), s.Properties)
 	// Agents look for their peers by absolute names, and the names of Services are relative to the namespace.

@@ -3,9 +3,9 @@ package kubernetes
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
@@ -68,5 +68,5 @@ func serviceFor(answer string) (string, error) {
 	case "loadbalancer":
 		return loadBalancer, nil
 	}
-	return "", fmt.Errorf("write none, NodePort or LoadBalancer, not %q", answer)
+	return "", i18n.Errorf("write none, NodePort or LoadBalancer, not %q", answer)
 }

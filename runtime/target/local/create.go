@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"hash/fnv"
 	"io/fs"
 	"net/netip"
@@ -14,6 +13,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -46,7 +46,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 		return none, err
 	}
 	if s.Key.App == "" || !strings.HasPrefix(s.Key.Scope, "/") {
-		return none, &target.Error{Op: "create the machine", Target: Name, Scope: s.Key.Scope, Class: target.Invalid, Err: fmt.Errorf("%s is not a valid key of a machine", s.Key)}
+		return none, &target.Error{Op: "create the machine", Target: Name, Scope: s.Key.Scope, Class: target.Invalid, Err: i18n.Errorf("%s is not a valid key of a machine", s.Key)}
 	}
 	agent, err := program(with.agent)
 	if err != nil {
@@ -71,7 +71,7 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	if f.destroying() {
 		return none, &target.Error{
 			Op: "create the machine", Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true,
-			Err: errors.New("it is being destroyed"), Advice: "wait until it is gone",
+			Err: i18n.Errorf("it is being destroyed"), Advice: "wait until it is gone",
 		}
 	}
 	if last, err := f.run(); err != nil {
@@ -91,7 +91,7 @@ func (f folder) mine(k target.Key) (record, error) {
 	if err == nil && rec.Key != k {
 		err = &target.Error{
 			Op: "inspect the machine", Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: fmt.Errorf("%s belongs to %s", f, rec.Key), Advice: "use another folder with the property dir",
+			Err: i18n.Errorf("%s belongs to %s", f, rec.Key), Advice: "use another folder with the property dir",
 		}
 	}
 	return rec, err
@@ -191,7 +191,7 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 	}
 	return "", &target.Error{
 		Op: "create the machine", Target: Name, Scope: k.Scope, Class: target.Quota,
-		Err: errors.New("no address of the loopback is free"), Advice: "use another folder with the property dir",
+		Err: i18n.Errorf("no address of the loopback is free"), Advice: "use another folder with the property dir",
 	}
 }
 

@@ -3,13 +3,13 @@ package local
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -186,7 +186,7 @@ func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration)
 	return nil
 }
 
-var errGrace = errors.New("the grace time of the agent is over")
+var errGrace = i18n.Errorf("the grace time of the agent is over")
 
 // killPoll is the interval for checking a killed process, which ends quickly.
 const killPoll = time.Millisecond
@@ -217,7 +217,7 @@ func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agen
 		for _, p := range left {
 			for alive(p) {
 				if err := target.Pause(ctx, killPoll); err != nil {
-					return fmt.Errorf("wait for the end of process %d: %w", p.pid, err)
+					return i18n.Errorf("wait for the end of process %d: %w", p.pid, err)
 				}
 			}
 		}

@@ -3,24 +3,24 @@ package local
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"syscall"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // errNoProgram is returned when the program of the agent cannot be started.
-var errNoProgram = errors.New("the agent's program cannot be run")
+var errNoProgram = i18n.Errorf("the agent's program cannot be run")
 
 // program returns the absolute path of the agent's program. A name without a slash is searched for in PATH.
 func program(name string) (string, error) {
 	path, err := exec.LookPath(name)
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", errNoProgram, err)
+		return "", i18n.Errorf("%w: %w", errNoProgram, err)
 	}
 	return filepath.Abs(path)
 }

@@ -3,11 +3,11 @@ package local
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -29,7 +29,7 @@ func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind
 	}
 	return &target.Error{
 		Op: what.String(), Target: Name, Scope: s.Key.Scope, Class: target.Invalid,
-		Err: fmt.Errorf("processes of this host share its network: %w", errors.ErrUnsupported),
+		Err: i18n.Errorf("processes of this host share its network: %w", errors.ErrUnsupported),
 	}
 }
 

@@ -4,12 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/internal/sys/filelock"
@@ -96,13 +96,13 @@ func (f folder) record() (record, error) {
 	var r record
 	if err := load(f.path("machine.json"), &r); err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			err = fmt.Errorf("%w; the machine cannot be identified without it: end the processes whose %s begins with %s, then remove %s", err, Marker, filepath.Base(string(f)), f)
+			err = i18n.Errorf("%w; the machine cannot be identified without it: end the processes whose %s begins with %s, then remove %s", err, Marker, filepath.Base(string(f)), f)
 		}
 		return r, err
 	}
 	key, ours := target.KeyOf(r.Labels)
 	if !ours || r.Format != format || r.ID == "" || len(r.Agent) == 0 {
-		return r, fmt.Errorf("%s is not a valid machine record of this version", f.path("machine.json"))
+		return r, i18n.Errorf("%s is not a valid machine record of this version", f.path("machine.json"))
 	}
 	r.Key = key
 	return r, nil
@@ -129,7 +129,7 @@ func load(path string, into any) error {
 		return err
 	}
 	if err := json.Unmarshal(text, into); err != nil {
-		return fmt.Errorf("read %s: %w", path, err)
+		return i18n.Errorf("read %s: %w", path, err)
 	}
 	return nil
 }
@@ -138,13 +138,13 @@ func load(path string, into any) error {
 func save(path string, value any) error {
 	text, err := json.Marshal(value)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return i18n.Errorf("write %s: %w", path, err)
 	}
 	return atomicfile.Write(path, append(text, '\n'), 0o600)
 }
 
 // errGone says that a folder was removed before it could be locked.
-var errGone = errors.New("the machine is gone")
+var errGone = i18n.Errorf("the machine is gone")
 
 // lock locks a folder against other processes and goroutines until unlock is called. The system releases the locks of
 // a process that dies. It returns errGone if the folder was removed meanwhile.
@@ -192,4 +192,4 @@ func writable(path string) error {
 	}
 }
 
-var errNotFolder = errors.New("it is a file")
+var errNotFolder = i18n.Errorf("it is a file")

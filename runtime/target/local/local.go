@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -183,7 +184,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	var all []target.Machine
 	for _, e := range entries {
 		if err := ctx.Err(); err != nil {
-			return nil, fmt.Errorf("list the machines of %s: %w", s.root, err)
+			return nil, i18n.Errorf("list the machines of %s: %w", s.root, err)
 		}
 		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") {
 			continue

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -27,7 +28,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 			return target.Machine{Key: s.Key, Phase: target.Absent}, nil
 		}
 		if err == nil {
-			err = fmt.Errorf("%s has no record of its machine", f)
+			err = i18n.Errorf("%s has no record of its machine", f)
 		}
 	}
 	if err != nil {

@@ -3,9 +3,10 @@
 package local
 
 import (
-	"fmt"
 	"os/exec"
 	"strconv"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 const columns = "pid=,ppid=,pgid=,state=,lstart=,command="
@@ -28,7 +29,7 @@ func inspect(pid int) (process, bool) {
 func table(id, _ string) ([]process, error) {
 	out, err := exec.Command("ps", "-axww", "-o", columns).Output()
 	if err != nil {
-		return nil, fmt.Errorf("read the process table: %w", err)
+		return nil, i18n.Errorf("read the process table: %w", err)
 	}
 	return fromPS(string(out), Marker+"="+id), nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 )
 
@@ -59,7 +60,7 @@ func fromStat(pid int, text []byte) (process, error) {
 	w := strings.Fields(string(text[end+1:]))
 	const start = 19
 	if end < 0 || len(w) <= start {
-		return process{}, errors.New("read /proc: unexpected format")
+		return process{}, i18n.Errorf("read /proc: unexpected format")
 	}
 	return process{pid: pid, state: w[0][0], parent: number(w[1]), group: number(w[2]), session: number(w[3]), start: w[start]}, nil
 }

@@ -10,11 +10,12 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
 // errUnsupported is returned by every operation on a machine on other systems.
-var errUnsupported = errors.New("local machines need processes in sessions, which this system does not have")
+var errUnsupported = i18n.Errorf("local machines need processes in sessions, which this system does not have")
 
 var tryLock = filelock.TryLock
 
@@ -42,7 +43,7 @@ func send(p process, s os.Signal) error {
 		return nil
 	}
 	if err := handle.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) && !errors.Is(err, syscall.ESRCH) {
-		return fmt.Errorf("send %s to process %d: %w", s, p.pid, err)
+		return i18n.Errorf("send %s to process %d: %w", s, p.pid, err)
 	}
 	return nil
 }

@@ -1,11 +1,11 @@
 package local
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -33,11 +33,11 @@ func (h *Handler) revealSecrets(rec record, s target.Spec) (record, error) {
 		case s.References[envKey(name)] == written:
 			env[name] = with.env[name]
 		case h.resolve == nil:
-			return rec, fmt.Errorf("set the variable %s: the value of %s is not known here", name, written)
+			return rec, i18n.Errorf("set the variable %s: the value of %s is not known here", name, written)
 		default:
 			value, found, err := h.resolve(written)
 			if err != nil {
-				return rec, fmt.Errorf("set the variable %s: %w", name, err)
+				return rec, i18n.Errorf("set the variable %s: %w", name, err)
 			}
 			env[name], secrets = value, slices.Concat(secrets, found)
 		}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/runtime/target"
@@ -50,7 +51,7 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 		return false, 0, err
 	}
 	if f.destroying() {
-		return false, 0, &target.Error{Op: "advance the machine", Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true, Err: errors.New("it is being destroyed")}
+		return false, 0, &target.Error{Op: "advance the machine", Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true, Err: i18n.Errorf("it is being destroyed")}
 	}
 	last, err := f.run()
 	if err != nil {
@@ -157,9 +158,9 @@ func (h *Handler) start(f folder, rec record, last run, s target.Spec) error {
 	}
 	if cmd.Process == nil {
 		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-			err = fmt.Errorf("%w: %w", errNoProgram, err)
+			err = i18n.Errorf("%w: %w", errNoProgram, err)
 		}
-		return fmt.Errorf("start %s: %w", rec.Agent[0], err)
+		return i18n.Errorf("start %s: %w", rec.Agent[0], err)
 	}
 	last.Pid = cmd.Process.Pid
 	if p, there := inspect(last.Pid); there {

@@ -3,7 +3,6 @@ package openstack
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/floatingips"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -34,7 +34,7 @@ func isFree(a floatingips.FloatingIP, pool string, k target.Key) bool {
 
 func noAddress(pool string) *target.Error {
 	return &target.Error{
-		Class: target.Quota, Err: fmt.Errorf("no address of the pool %s is free", pool),
+		Class: target.Quota, Err: i18n.Errorf("no address of the pool %s is free", pool),
 		Advice: "allocate one, or set " + keyAllocate + " = true",
 	}
 }

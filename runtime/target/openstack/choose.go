@@ -12,6 +12,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servergroups"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -139,6 +140,6 @@ func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, e
 // missing returns the error for a property that names something which does not exist.
 func missing(key, what string) *target.Error {
 	return &target.Error{
-		Class: target.NotFound, Err: fmt.Errorf("the project has no %s", what), Advice: "correct the property " + key,
+		Class: target.NotFound, Err: i18n.Errorf("the project has no %s", what), Advice: "correct the property " + key,
 	}
 }

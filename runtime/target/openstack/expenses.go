@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -239,7 +239,7 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 	case l.Kind == kindAddress:
 		err = p.release(ctx, l.Key, l.ID)
 	default:
-		err = &target.Error{Class: target.Invalid, Err: fmt.Errorf("machines leave no %s", l.Kind)}
+		err = &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines leave no %s", l.Kind)}
 		for collection, kind := range sharedKinds {
 			if kind == l.Kind {
 				err = p.removeShared(ctx, collection, l)
@@ -279,7 +279,7 @@ func (h *Handler) compare(ctx context.Context, spec target.Spec) (different []ta
 	}
 	ours, err := p.find(ctx, spec)
 	if err != nil || len(ours) == 0 {
-		return nil, cmp.Or(err, error(&target.Error{Class: target.NotFound, Err: errors.New("it does not exist")}))
+		return nil, cmp.Or(err, error(&target.Error{Class: target.NotFound, Err: i18n.Errorf("it does not exist")}))
 	}
 	server := ours[0]
 	if different, err = p.compareSource(ctx, s, server); err != nil {
@@ -348,7 +348,7 @@ func (h *Handler) Relabel(ctx context.Context, spec target.Spec) error {
 		ours, err = p.find(ctx, spec)
 	}
 	if err == nil && len(ours) == 0 {
-		err = &target.Error{Class: target.NotFound, Err: errors.New("it does not exist")}
+		err = &target.Error{Class: target.NotFound, Err: i18n.Errorf("it does not exist")}
 	}
 	if err == nil {
 		var c *gophercloud.ServiceClient

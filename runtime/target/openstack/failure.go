@@ -16,6 +16,7 @@ import (
 
 	"github.com/gophercloud/gophercloud/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -62,7 +63,7 @@ func classify(e *target.Error, err error) {
 // (nova/api/openstack/compute/servers.py, cinder/exception.py, neutron_lib/exceptions).
 func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedResponseCode) {
 	kind, text := message(answer)
-	e.Err = errors.New(strings.Replace(err.Error(), answer.Error(), text, 1)) // its own text has the whole page
+	e.Err = i18n.Errorf(strings.Replace(err.Error(), answer.Error(), text, 1)) // its own text has the whole page
 	e.Code = cmp.Or(kind, strconv.Itoa(answer.Actual))
 	e.Request = cmp.Or(answer.ResponseHeader.Get("X-Openstack-Request-Id"), answer.ResponseHeader.Get("X-Compute-Request-Id"))
 	if after, err := strconv.Atoi(answer.ResponseHeader.Get("Retry-After")); err == nil {
@@ -114,7 +115,7 @@ var mistakes = []struct{ text, advice string }{
 
 // invalid returns the error for a target that cannot work.
 func invalid(reason, advice string) error {
-	return &target.Error{Class: target.Invalid, Err: errors.New(reason), Advice: advice}
+	return &target.Error{Class: target.Invalid, Err: i18n.Errorf(reason), Advice: advice}
 }
 
 // gone returns nil for what does not exist.

@@ -3,13 +3,13 @@ package openstack
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -80,7 +80,7 @@ func (p *project) setRules(ctx context.Context, group resource, description stri
 	}
 	body := map[string]any{"security_group_rules": added}
 	if _, err := c.Post(ctx, c.ServiceURL("security-group-rules"), body, nil, nil); err != nil {
-		return fmt.Errorf("add rules to the security group: %w", err)
+		return i18n.Errorf("add rules to the security group: %w", err)
 	}
 	return nil
 }
@@ -151,7 +151,7 @@ func (p *project) protect(ctx context.Context, s settings, spec target.Spec, ser
 		return err
 	}
 	if len(ends) == 0 && machine(spec.Key, server).Phase == target.Creating {
-		return &target.Error{Class: target.Conflict, Retry: true, Err: errors.New("it has no network port yet")}
+		return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("it has no network port yet")}
 	}
 	stale := slices.DeleteFunc(p.own(groups, k), func(g resource) bool { return slices.Contains(wanted, g.ID) })
 	for _, end := range ends {

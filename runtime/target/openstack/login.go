@@ -3,7 +3,6 @@ package openstack
 import (
 	"cmp"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/config/clouds"
 	"go.yaml.in/yaml/v4"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -25,7 +25,7 @@ const logIn = "save the clouds.yaml of an application credential (dashboard: Ide
 func readCloud(name string) (o gophercloud.AuthOptions, at gophercloud.EndpointOpts, config *tls.Config, err error) {
 	defer func() {
 		if recover() != nil { // Parse follows a nil pointer for a cloud without the section
-			err = fmt.Errorf("the cloud %s has no section auth", name)
+			err = i18n.Errorf("the cloud %s has no section auth", name)
 		}
 		if err != nil {
 			err = invalid("read clouds.yaml: "+err.Error(), "correct the file or "+keyCloud)
@@ -33,7 +33,7 @@ func readCloud(name string) (o gophercloud.AuthOptions, at gophercloud.EndpointO
 	}()
 	o, at, config, err = clouds.Parse(clouds.WithCloudName(name))
 	if err == nil && o.Password == "" && o.ApplicationCredentialSecret == "" && o.TokenID == "" {
-		err = fmt.Errorf("the cloud %s has neither a password nor an application credential", name)
+		err = i18n.Errorf("the cloud %s has neither a password nor an application credential", name)
 	}
 	return o, at, config, err
 }
@@ -93,7 +93,7 @@ func openrcSettings() ([]target.Setting, error) {
 	}
 	for _, s := range all {
 		if s.Value == "" {
-			reason := errors.New("OS_AUTH_URL is set, but " + variables[s.Key] + " is not")
+			reason := i18n.Errorf("OS_AUTH_URL is set, but " + variables[s.Key] + " is not")
 			return nil, &target.Error{Class: target.Credentials, Err: reason, Advice: logIn}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/subnets"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -182,7 +183,7 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 	if len(network.Subnets) == 0 {
 		id, err := p.makeSubnet(ctx, s, network, router)
 		if err != nil {
-			return "", fmt.Errorf("create the subnet: %w", err)
+			return "", i18n.Errorf("create the subnet: %w", err)
 		}
 		network.Subnets = []string{id}
 	}
@@ -291,7 +292,7 @@ func (p *project) disconnect(ctx context.Context, router target.Leftover) error 
 			return err
 		}
 		if at := slices.IndexFunc(ends, isServer); at >= 0 {
-			reason := fmt.Errorf("the server %s is still in its network", ends[at].DeviceID)
+			reason := i18n.Errorf("the server %s is still in its network", ends[at].DeviceID)
 			return &target.Error{Class: target.Conflict, Retry: true, Err: reason}
 		}
 		for _, end := range ends {

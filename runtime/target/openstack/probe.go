@@ -2,7 +2,6 @@ package openstack
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/keypairs"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -71,7 +71,7 @@ func (p *project) probeAccess(ctx context.Context, s settings) error {
 	}
 	if s.keyPair != "" {
 		if err := keypairs.Get(ctx, c, s.keyPair, nil).Err; err != nil && !forbidden(err) {
-			return fmt.Errorf("find the key pair: %w", err)
+			return i18n.Errorf("find the key pair: %w", err)
 		}
 	}
 	if _, err := p.layout(ctx, s); err != nil && (s.ssh || s.pool != "" || !forbidden(err)) {
@@ -132,7 +132,7 @@ func (p *project) probeQuota(ctx context.Context, s settings) error {
 		}
 	}
 	if lacks != nil {
-		return &target.Error{Class: target.Quota, Err: errors.New(strings.Join(lacks, "; ")), Advice: moreQuota}
+		return &target.Error{Class: target.Quota, Err: i18n.Errorf(strings.Join(lacks, "; ")), Advice: moreQuota}
 	}
 	return ctx.Err()
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/identity/v3/tokens"
 	"github.com/gophercloud/gophercloud/v2/pagination"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -95,7 +96,7 @@ func identify(options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts
 func (h *Handler) login(ctx context.Context, options gophercloud.AuthOptions, endpoint gophercloud.EndpointOpts, config *tls.Config) (*project, error) {
 	provider, err := openstack.NewClient(options.IdentityEndpoint)
 	if err != nil {
-		return nil, &target.Error{Class: target.Invalid, Err: fmt.Errorf("the address of the identity service: %w", err)}
+		return nil, &target.Error{Class: target.Invalid, Err: i18n.Errorf("the address of the identity service: %w", err)}
 	}
 	provider.HTTPClient = *h.client
 	if transport, ok := h.client.Transport.(*http.Transport); ok && config != nil {
@@ -174,7 +175,7 @@ func (p *project) service(name string, create newService) (*gophercloud.ServiceC
 	}
 	c, err := create(p.provider, p.endpoint)
 	if err != nil {
-		return nil, fmt.Errorf("find the %s service: %w", name, err)
+		return nil, i18n.Errorf("find the %s service: %w", name, err)
 	}
 	p.services[name] = c
 	return c, nil

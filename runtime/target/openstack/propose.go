@@ -3,7 +3,6 @@ package openstack
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/flavors"
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -82,7 +82,7 @@ func (p *proposer) account(ctx context.Context) error {
 		return err
 	}
 	if len(names) == 0 {
-		return &target.Error{Class: target.Credentials, Err: errors.New("there is no login"), Advice: logIn}
+		return &target.Error{Class: target.Credentials, Err: i18n.Errorf("there is no login"), Advice: logIn}
 	}
 	var choices []target.Choice
 	for _, one := range names {
@@ -104,7 +104,7 @@ func (p *proposer) region(ctx context.Context) error {
 	region := p.ask(target.TopicRegion, usual, choices)
 	if !slices.Contains(p.project.regions, region) {
 		return &target.Error{
-			Class: target.NotFound, Err: fmt.Errorf("the cloud has no servers in the region %s", region),
+			Class: target.NotFound, Err: i18n.Errorf("the cloud has no servers in the region %s", region),
 			Advice: "choose one of " + strings.Join(p.project.regions, ", "),
 		}
 	}
@@ -213,7 +213,7 @@ func (p *proposer) network(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return &target.Error{
-			Class: target.NotFound, Err: fmt.Errorf("machines cannot get addresses from a network %s", answer),
+			Class: target.NotFound, Err: i18n.Errorf("machines cannot get addresses from a network %s", answer),
 			Advice: "choose one of " + listed(offered),
 		}
 	case len(pools) == 0:

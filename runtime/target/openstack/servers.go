@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/keypairs"
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -83,7 +83,7 @@ func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 	}
 	for _, s := range all {
 		if s.Status == "UNKNOWN" && s.Name == "" {
-			return nil, &target.Error{Class: target.Unavailable, Retry: true, Err: fmt.Errorf("the cloud does not know the state of the server %s", s.ID)}
+			return nil, &target.Error{Class: target.Unavailable, Retry: true, Err: i18n.Errorf("the cloud does not know the state of the server %s", s.ID)}
 		}
 	}
 	return all, nil
@@ -146,7 +146,7 @@ const mostUserData = 65535 / 4 * 3
 // callers who find no server would both get one.
 var creating sync.Map
 
-var errBusy = &target.Error{Class: target.Conflict, Retry: true, Err: errors.New("it is being created already")}
+var errBusy = &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("it is being created already")}
 
 // Create requests a server, or finds the one that the machine has.
 func (h *Handler) Create(ctx context.Context, spec target.Spec) (target.Machine, error) {
@@ -161,7 +161,7 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 		return none, err
 	}
 	if strings.Count(spec.Key.Scope, "/") > 1 {
-		return none, &target.Error{Class: target.Invalid, Err: errors.New("a server cannot hold a machine inside another one"), Advice: "use another target for it"}
+		return none, &target.Error{Class: target.Invalid, Err: i18n.Errorf("a server cannot hold a machine inside another one"), Advice: "use another target for it"}
 	}
 	if _, busy := creating.LoadOrStore(spec.Key, true); busy {
 		return none, errBusy

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/servers"
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/ports"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -122,7 +122,7 @@ func (p *project) ensure(
 		var made map[string]resource
 		_, err := c.Post(ctx, c.ServiceURL(collection), map[string]any{field: fields}, &made, nil)
 		if err != nil {
-			err = fmt.Errorf("create the %s: %w", sharedKinds[collection], err)
+			err = i18n.Errorf("create the %s: %w", sharedKinds[collection], err)
 		}
 		return made[field], err
 	}
@@ -234,7 +234,7 @@ func (p *project) removeShared(ctx context.Context, collection string, l target.
 		return err
 	}
 	if busy || len(members(machines, l.Key)) > 0 { // Neutron does not know of a server that has no port yet
-		return &target.Error{Class: target.Conflict, Retry: true, Err: errors.New("a machine still uses it")}
+		return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("a machine still uses it")}
 	}
 	if collection == ofRouters {
 		if err := p.disconnect(ctx, l); err != nil {

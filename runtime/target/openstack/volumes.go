@@ -3,7 +3,6 @@ package openstack
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/compute/v2/volumeattach"
 	"github.com/gophercloud/gophercloud/v2/openstack/objectstorage/v1/containers"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -174,7 +174,7 @@ func (p *project) use(ctx context.Context, v volume, found volumes.Volume, serve
 		if attachedTo(found, server) {
 			return true, nil
 		}
-		return false, &target.Error{Class: target.Conflict, Retry: true, Err: fmt.Errorf("another server uses the volume %s", found.Name), Advice: "detach it there"}
+		return false, &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("another server uses the volume %s", found.Name), Advice: "detach it there"}
 	case "available":
 		c, err := p.compute()
 		if err != nil {
@@ -184,7 +184,7 @@ func (p *project) use(ctx context.Context, v volume, found volumes.Volume, serve
 			VolumeID: found.ID, Device: v.device, DeleteOnTermination: v.deleted,
 		}).Err)
 	case "error":
-		return false, &target.Error{Err: fmt.Errorf("the volume %s could not be created", found.Name), Advice: "delete it"}
+		return false, &target.Error{Err: i18n.Errorf("the volume %s could not be created", found.Name), Advice: "delete it"}
 	}
 	return false, nil // a change is under way
 }
@@ -221,7 +221,7 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 		case "available", "error":
 			err = errors.Join(err, gone(volumes.Delete(ctx, c, v.ID, nil).ExtractErr()))
 		default: // it can be deleted when that has ended
-			err = errors.Join(err, &target.Error{Class: target.Conflict, Retry: true, Err: fmt.Errorf("the volume %s is %s", v.Name, v.Status)})
+			err = errors.Join(err, &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("the volume %s is %s", v.Name, v.Status)})
 		}
 	}
 	return err

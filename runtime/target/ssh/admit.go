@@ -3,12 +3,12 @@ package ssh
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -74,7 +74,7 @@ func (h *Handler) onEach(ctx context.Context, properties map[string]string, op, 
 		return result{line: knownhosts.Line([]string{knownhosts.Normalize(to.Address())}, key)}
 	}) {
 		if got.err != nil {
-			err = errors.Join(err, fmt.Errorf("%s: %w", s.hosts[i].ID(), got.err))
+			err = errors.Join(err, i18n.Errorf("%s: %w", s.hosts[i].ID(), got.err))
 			continue
 		}
 		known += got.line + "\n"

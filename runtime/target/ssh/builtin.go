@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"strings"
@@ -12,6 +11,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/agent"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // builtin logs in without the program ssh, except for jump hosts.
@@ -33,11 +34,11 @@ func (l login) builtin(ctx context.Context) (*connection, error) {
 	switch {
 	case err == nil:
 	case lacksAlgorithm(err):
-		return nil, fmt.Errorf("%w: it has no key of the known type, %s", errHostKey, algorithms[0])
+		return nil, i18n.Errorf("%w: it has no key of the known type, %s", errHostKey, algorithms[0])
 	case errors.Is(err, errDenied):
 		return nil, err
 	case strings.Contains(err.Error(), tooManyKeys):
-		return nil, fmt.Errorf("%w: %s", errDenied, tooManyKeys)
+		return nil, i18n.Errorf("%w: %s", errDenied, tooManyKeys)
 	case strings.Contains(err.Error(), "unable to authenticate"): // x/crypto/ssh has no type for it
 		return nil, errDenied
 	default:
@@ -71,7 +72,7 @@ func (l login) handshake(
 		return ssh.NewClient(conn, channels, requests), nil
 	}
 	if complaints := closed(); l.proxied() && !reached && !lacksAlgorithm(err) {
-		err = cmp.Or(proxyFailure(complaints), fmt.Errorf("%w: %w", errUnreachable, err))
+		err = cmp.Or(proxyFailure(complaints), i18n.Errorf("%w: %w", errUnreachable, err))
 	}
 	return nil, cmp.Or(ctx.Err(), err)
 }
@@ -86,7 +87,7 @@ func (l login) signers() (signers []ssh.Signer, done func(), err error) {
 		case err == nil:
 			signers = append(signers, withCertificate(file, key)...)
 		case !errors.Is(err, os.ErrNotExist) && !errors.As(err, new(*ssh.PassphraseMissingError)):
-			return nil, nil, fmt.Errorf("read the key %s: %w", file, err)
+			return nil, nil, i18n.Errorf("read the key %s: %w", file, err)
 		}
 	}
 	if l.identity != "" || l.agent == "" {

@@ -3,16 +3,16 @@ package ssh
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // ErrNoMachine reports that no host has the machine.
-var ErrNoMachine = errors.New("no host has this machine")
+var ErrNoMachine = i18n.Errorf("no host has this machine")
 
 // Tunnel connects the agent of a machine to a broker that only this process reaches: the agent connects to BrokerPort on
 // its own host, and every connection is passed on with dial. It returns when the connection to the host is lost, or when
@@ -46,7 +46,7 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	}
 	l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", BrokerPort))
 	if err != nil {
-		return failure(op, spec, fmt.Errorf("forward the port %s of %s: %w; its SSH server must allow that (AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
+		return failure(op, spec, i18n.Errorf("forward the port %s of %s: %w; its SSH server must allow that (AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
 	}
 	ended := make(chan struct{})
 	defer close(ended)

@@ -3,7 +3,6 @@ package ssh
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
@@ -65,7 +65,7 @@ func (c *connection) runScript(
 	return text, err
 }
 
-var errPassword = errors.New("sudo refuses " + PasswordKey)
+var errPassword = i18n.Errorf("sudo refuses " + PasswordKey)
 
 // passwordPause is how long a refused password is not tried again, because hosts lock an account after some failures.
 const passwordPause = 10 * time.Minute
@@ -102,7 +102,7 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 	_, err := c.run(ctx, check, strings.NewReader(password+"\n"))
 	if errors.As(err, new(*ssh.ExitError)) {
 		_, reason, _ := strings.Cut(err.Error(), ": ")
-		err = fmt.Errorf("%w: %s", errPassword, reason)
+		err = i18n.Errorf("%w: %s", errPassword, reason)
 	} else if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -127,7 +128,7 @@ func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
 			return session, nil
 		case !errors.As(err, new(*ssh.OpenChannelError)):
 			c.close() // the next call opens another connection
-			return nil, fmt.Errorf("%w: %w", errLost, err)
+			return nil, i18n.Errorf("%w: %w", errLost, err)
 		case time.Since(begun) > sessionTimeout:
 			return nil, errNoSession
 		}
@@ -161,17 +162,17 @@ func (c *connection) run(ctx context.Context, command string, in io.Reader) (str
 	}
 	if missing := (*ssh.ExitMissingError)(nil); errors.As(err, &missing) {
 		c.close()
-		return "", fmt.Errorf("%w: %w", errLost, err)
+		return "", i18n.Errorf("%w: %w", errLost, err)
 	}
 	if err != nil {
-		return "", fmt.Errorf("%w: %s", err, lastLine(complaints.String()))
+		return "", i18n.Errorf("%w: %s", err, lastLine(complaints.String()))
 	}
 	return out.String(), nil
 }
 
 var (
-	errLost      = errors.New("the connection to the host was lost")
-	errNoSession = errors.New("its SSH server refuses another session (MaxSessions)")
+	errLost      = i18n.Errorf("the connection to the host was lost")
+	errNoSession = i18n.Errorf("its SSH server refuses another session (MaxSessions)")
 )
 
 func lastLine(text string) string {

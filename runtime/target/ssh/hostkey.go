@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 )
 
@@ -80,7 +80,7 @@ func lacksAlgorithm(err error) bool {
 }
 
 func wrongKey(got, want string) error {
-	return fmt.Errorf("%w: its fingerprint is %s, not %s", errHostKey, got, want)
+	return i18n.Errorf("%w: its fingerprint is %s, not %s", errHostKey, got, want)
 }
 
 // knownAddress returns the address under which the known hosts have the host.
@@ -96,14 +96,14 @@ func (l login) knownAddress() string {
 
 // changedKey returns the error for a host that has another key than a file of known hosts.
 func (l login) changedKey(file string) error {
-	return fmt.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -f %s -R %s",
+	return i18n.Errorf("%w: it has another key than in %s; if that is right, remove the line with ssh-keygen -f %s -R %s",
 		errHostKey, file, shellword.File(file), shellword.Join(knownhosts.Normalize(l.knownAddress())))
 }
 
 // unknownKey returns the error for a host that no file of known hosts has.
 func (l login) unknownKey(fingerprint string) error {
 	key := strings.ReplaceAll(l.to.Name, ":", `\:`) // a colon would end it
-	return fmt.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint",
+	return i18n.Errorf("%w: connect once with ssh, or set hostkey.%s = %s if that is its fingerprint",
 		errHostKey, key, fingerprint)
 }
 
@@ -126,7 +126,7 @@ func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string
 		return err != nil
 	})...)
 	if err != nil {
-		return nil, nil, fmt.Errorf("read the known hosts: %w", err)
+		return nil, nil, i18n.Errorf("read the known hosts: %w", err)
 	}
 	var invalid *knownhosts.KeyError
 	if errors.As(known(l.knownAddress(), &net.TCPAddr{}, noKey{}), &invalid) {
@@ -143,7 +143,7 @@ func (l login) verifier() (verify func(ssh.PublicKey) error, algorithms []string
 		case err == nil:
 			return nil
 		case !errors.As(err, &invalid):
-			return fmt.Errorf("%w: %w", errHostKey, err)
+			return i18n.Errorf("%w: %w", errHostKey, err)
 		case len(invalid.Want) > 0:
 			return l.changedKey(invalid.Want[0].Filename)
 		}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net/netip"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -54,7 +54,7 @@ func (f *facts) read(name, value string) {
 }
 
 // ErrNoSudo is the Problem of an account that cannot become root.
-var ErrNoSudo = errors.New("the account has no sudo without a password, so recipes cannot install packages; " +
+var ErrNoSudo = i18n.Errorf("the account has no sudo without a password, so recipes cannot install packages; " +
 	"to be asked for one, add " + PasswordKey + " = ${secret:sudo} to the target")
 
 // Severity says what a Problem means for new machines.
@@ -143,7 +143,7 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 	host := on.ID()
 	add := func(so bool, severity Severity, format string, args ...any) {
 		if so {
-			list = append(list, Problem{host, severity, fmt.Errorf(format, args...)})
+			list = append(list, Problem{host, severity, i18n.Errorf(format, args...)})
 		}
 	}
 	switch st := f.state; {
@@ -152,7 +152,7 @@ func (s settings) problems(on host, f found, skew time.Duration, noAgent error) 
 	case f.err != nil:
 		return []Problem{{host, Denied, failure("log in", target.Spec{}, f.err)}}
 	case st.sameAs != "":
-		return []Problem{{host, Unfit, fmt.Errorf("it is the same host as %s", st.sameAs)}}
+		return []Problem{{host, Unfit, i18n.Errorf("it is the same host as %s", st.sameAs)}}
 	case !st.leased: // no new machine gets one of the others
 		add(noAgent != nil, Unfit, "%w", noAgent)
 		add(st.lacks != "", Unfit, "it lacks %s", st.lacks)

@@ -4,17 +4,18 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 var (
-	errHostKey     = errors.New("the identity of the host is not known")
-	errDenied      = errors.New("the login is refused")
-	errUnreachable = errors.New("the host is unreachable")
+	errHostKey     = i18n.Errorf("the identity of the host is not known")
+	errDenied      = i18n.Errorf("the login is refused")
+	errUnreachable = i18n.Errorf("the host is unreachable")
 )
 
 // login is one attempt to log in to a host.
@@ -36,9 +37,9 @@ func (p *pool) dial(ctx context.Context, s settings, to host, account string) (*
 	switch {
 	case err == nil:
 	case l.refusal != "":
-		err = fmt.Errorf("%w; the configuration of ssh is not used: %s", err, l.refusal)
+		err = i18n.Errorf("%w; the configuration of ssh is not used: %s", err, l.refusal)
 	case l.given && (found{err: err}).silent():
-		err = fmt.Errorf("%w; a manager on another host does not use your jump hosts: it needs its own way to %s, "+
+		err = i18n.Errorf("%w; a manager on another host does not use your jump hosts: it needs its own way to %s, "+
 			"for example a ProxyJump in its ~/.ssh/config", err, l.asked.Name)
 	}
 	return c, err
@@ -53,7 +54,7 @@ func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *co
 	agents := p.agentSockets()
 	l.account, l.agent = accounts[0], agents[0]
 	if l.pinned, err = p.pinnedKey(ctx, l); err != nil {
-		return nil, fmt.Errorf("connect to %s: %w", l.to.ID(), err)
+		return nil, i18n.Errorf("connect to %s: %w", l.to.ID(), err)
 	}
 	for _, l.account = range accounts {
 		for _, l.agent = range agents {
@@ -61,12 +62,12 @@ func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *co
 				return c, nil
 			}
 			if !errors.Is(err, errDenied) {
-				return nil, fmt.Errorf("connect to %s: %w", l.to.ID(), err)
+				return nil, i18n.Errorf("connect to %s: %w", l.to.ID(), err)
 			}
 		}
 	}
 	l.agent = agents[0]
-	return nil, fmt.Errorf("log in to %s as %s: %w; %s", l.to.ID(), strings.Join(accounts, " or "), err, l.advice(err))
+	return nil, i18n.Errorf("log in to %s as %s: %w; %s", l.to.ID(), strings.Join(accounts, " or "), err, l.advice(err))
 }
 
 // client returns what logs in: the program ssh, unless the target has both the key and the trust, or ssh cannot
@@ -76,7 +77,7 @@ func (l login) client() (func(login, context.Context) (*connection, error), erro
 	if l.identity != "" {
 		info, err := os.Stat(l.identity)
 		if err != nil {
-			return nil, fmt.Errorf("read the key of the account: %w", err)
+			return nil, i18n.Errorf("read the key of the account: %w", err)
 		}
 		open := info.Mode().Perm()&0o077 != 0 // ssh ignores such a key
 		if _, err := readKey(l.identity); err == nil && (open || l.anyHost || l.pin(l.to) != "") {
@@ -123,16 +124,16 @@ func proxyFailure(complaints string) error {
 	for _, line := range lines {
 		switch {
 		case strings.Contains(line, "Host key verification failed"):
-			return fmt.Errorf("%w: that of its jump host; connect once with ssh", errHostKey)
+			return i18n.Errorf("%w: that of its jump host; connect once with ssh", errHostKey)
 		case strings.Contains(line, "Permission denied ("), strings.Contains(line, tooManyKeys):
-			return fmt.Errorf("%w by its jump host: %s", errDenied, strings.TrimSuffix(line, "."))
+			return i18n.Errorf("%w by its jump host: %s", errDenied, strings.TrimSuffix(line, "."))
 		case strings.Contains(line, "open failed: "):
 			_, reason, _ := strings.Cut(line, "open failed: ")
-			return fmt.Errorf("%w from its jump host: %s", errUnreachable, reason)
+			return i18n.Errorf("%w from its jump host: %s", errUnreachable, reason)
 		}
 	}
 	if len(lines) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: its proxy says: %s", errUnreachable, lines[len(lines)-1])
+	return i18n.Errorf("%w: its proxy says: %s", errUnreachable, lines[len(lines)-1])
 }

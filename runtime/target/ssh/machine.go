@@ -5,22 +5,22 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"runtime"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 const ownProcessor = runtime.GOARCH
 
 var (
-	errNoHost = errors.New("no host of the pool is free")
-	errBusy   = errors.New("another machine was created there meanwhile")
-	errNested = errors.New("a host cannot hold a machine inside another one")
+	errNoHost = i18n.Errorf("no host of the pool is free")
+	errBusy   = i18n.Errorf("another machine was created there meanwhile")
+	errNested = i18n.Errorf("a host cannot hold a machine inside another one")
 )
 
 // Create takes a free host for the machine, or finds the one that it has, and gives it the user data.
@@ -104,7 +104,7 @@ func (h *Handler) take(ctx context.Context, s settings, answers []found, spec ta
 // noHost says why no host can serve a machine.
 func (s settings) noHost(answers []found, scope string) error {
 	if name := s.namedHost(scope); name != "" {
-		return fmt.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed", errNoHost, name)
+		return i18n.Errorf("%w: its host %s serves a machine already, does not answer, or is not listed", errNoHost, name)
 	}
 	var silent []string
 	for i, f := range answers {
@@ -119,7 +119,7 @@ func (s settings) noHost(answers []found, scope string) error {
 	if len(silent) > 0 {
 		but = "; no answer from " + strings.Join(silent, ", ")
 	}
-	return fmt.Errorf("%w: %d hosts%s serve machines already, or lack a label%s", errNoHost, len(s.hosts)-len(silent), what, but)
+	return i18n.Errorf("%w: %d hosts%s serve machines already, or lack a label%s", errNoHost, len(s.hosts)-len(silent), what, but)
 }
 
 // machine converts the state of a host.

@@ -17,6 +17,8 @@ import (
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // master is the program ssh with a connection that this process uses through a socket (PROTOCOL.mux of OpenSSH).
@@ -47,7 +49,7 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 	}
 	if err != nil {
 		_ = os.RemoveAll(m.folder)
-		return nil, fmt.Errorf("start ssh: %w", err)
+		return nil, i18n.Errorf("start ssh: %w", err)
 	}
 	select {
 	case <-log.entered:
@@ -60,7 +62,7 @@ func (l login) openSSH(ctx context.Context) (c *connection, err error) {
 	client, err := m.attach(ctx)
 	if err != nil {
 		m.stop()
-		return nil, fmt.Errorf("%w: %w", errLost, err)
+		return nil, i18n.Errorf("%w: %w", errLost, err)
 	}
 	c = newConnection(client, l.account)
 	c.stop, c.listen = func() { m.stop() }, m.listen
@@ -167,12 +169,12 @@ func (m *master) listen(ctx context.Context, address string) (net.Listener, erro
 			return err
 		}
 		m.stop() // it is not known what the host forwards
-		return fmt.Errorf("%w: %s", errLost, cmp.Or(lastLine(string(said)), err.Error()))
+		return i18n.Errorf("%w: %s", errLost, cmp.Or(lastLine(string(said)), err.Error()))
 	}
 	if err := control(context.WithoutCancel(ctx), "forward"); err != nil {
 		_ = l.Close()
 		if !errors.Is(err, errLost) {
-			err = errors.New("the request is refused")
+			err = i18n.Errorf("the request is refused")
 		}
 		return nil, err
 	}

@@ -2,11 +2,12 @@ package ssh
 
 import (
 	"cmp"
-	"fmt"
 	"regexp"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // sshLog reads what ssh logs until it has logged in. Its fields may be read after that, or after the end of ssh.
@@ -53,16 +54,16 @@ func (l login) explain(log *sshLog, complaints string) error {
 	case strings.Contains(text, "Host key verification failed"), invalidKey.MatchString(text) && !denied(text):
 		return l.untrusted(log.fingerprint, text)
 	case strings.Contains(text, "no matching host key type") && l.pinned != nil:
-		return fmt.Errorf("%w: it has no key of the known type, %s", errHostKey, l.pinned.Type())
+		return i18n.Errorf("%w: it has no key of the known type, %s", errHostKey, l.pinned.Type())
 	case strings.Contains(text, tooManyKeys):
-		return fmt.Errorf("%w: %s", errDenied, tooManyKeys)
+		return i18n.Errorf("%w: %s", errDenied, tooManyKeys)
 	case denied(text):
 		return errDenied
 	case l.proxied() && log.fingerprint == "" && proxyFailure(complaints) != nil:
 		return proxyFailure(complaints)
 	}
 	reason := cmp.Or(lastLine(text), lastLine(complaints), "ssh has ended")
-	return fmt.Errorf("%w: %s", errUnreachable, strings.TrimPrefix(reason, "ssh: "))
+	return i18n.Errorf("%w: %s", errUnreachable, strings.TrimPrefix(reason, "ssh: "))
 }
 
 func denied(log string) bool { return strings.Contains(log, "Permission denied (") }
@@ -73,7 +74,7 @@ func (l login) untrusted(fingerprint, log string) error {
 		return wrongKey(fingerprint, ssh.FingerprintSHA256(l.pinned))
 	}
 	if reason := invalidKey.FindString(log); reason != "" {
-		return fmt.Errorf("%w: %s", errHostKey, reason)
+		return i18n.Errorf("%w: %s", errHostKey, reason)
 	}
 	if file := offendingKey.FindStringSubmatch(log); file != nil {
 		return l.changedKey(file[1])

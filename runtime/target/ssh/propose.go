@@ -3,13 +3,13 @@ package ssh
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -23,11 +23,11 @@ func (h *Handler) Propose(_ context.Context, answers target.Answers) (target.Pro
 	}}
 	hosts, err := targetkeys.ParseHosts(list)
 	if err != nil {
-		return p, fmt.Errorf("the list of hosts %w", err)
+		return p, i18n.Errorf("the list of hosts %w", err)
 	}
 	p.Questions = append(p.Questions, target.Question{Topic: target.TopicUser, Value: user, Optional: true})
 	if _, err := targetkeys.ParseHost(user + "@host"); err != nil && user != "" {
-		return p, fmt.Errorf("%q is not the name of an account", user)
+		return p, i18n.Errorf("%q is not the name of an account", user)
 	}
 	if len(hosts) > 0 {
 		p.Settings = append(p.Settings, target.Setting{Key: keyHosts, Value: list})

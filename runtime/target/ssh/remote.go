@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -60,7 +61,7 @@ func (h *Handler) ask(ctx context.Context, s settings, to host, in io.Reader, co
 	}
 	if command == "status" {
 		if err := c.checkPassword(ctx, s.password); err != nil {
-			return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
+			return state{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
 		}
 		if text, _ := c.report(ctx, s); text != "" { // otherwise a new session says why
 			if st, err := parseState(text); !errors.Is(err, ErrHidden) {
@@ -85,13 +86,13 @@ func (h *Handler) ask(ctx context.Context, s settings, to host, in io.Reader, co
 		err = target.ErrSuperseded
 	}
 	if err != nil {
-		return state{}, fmt.Errorf("%s on %s: %w", command, to.ID(), err)
+		return state{}, i18n.Errorf("%s on %s: %w", command, to.ID(), err)
 	}
 	return st, nil
 }
 
 // ErrHidden reports a machine that cannot be seen. It must not be taken for absent.
-var ErrHidden = errors.New("it has a machine of root, and the account has no sudo")
+var ErrHidden = i18n.Errorf("it has a machine of root, and the account has no sudo")
 
 // outputMark is the first line that the script prints.
 const outputMark = "roboconf-output\n"
@@ -120,7 +121,7 @@ func parseState(text string) (st state, err error) {
 		case "lease":
 			st.leased = true
 			if err := json.Unmarshal([]byte(value), &st.lease); err != nil {
-				return st, fmt.Errorf("read the lease: %w", err)
+				return st, i18n.Errorf("read the lease: %w", err)
 			}
 		case "agent":
 			st.agent = value
@@ -130,7 +131,7 @@ func parseState(text string) (st state, err error) {
 			st.has = append(st.has, value)
 		case "term":
 			if _, err := fmt.Sscan(value, &st.term); err != nil {
-				return st, fmt.Errorf("read the term: %w", err)
+				return st, i18n.Errorf("read the term: %w", err)
 			}
 		case "superseded":
 			st.superseded = true
@@ -219,7 +220,7 @@ func (h *Handler) look(ctx context.Context, s settings, to host, command string,
 	select {
 	case f = <-answer:
 	case <-time.After(limit):
-		f.err = fmt.Errorf("ask %s: no answer within %s: %w", to.ID(), limit, context.DeadlineExceeded)
+		f.err = i18n.Errorf("ask %s: no answer within %s: %w", to.ID(), limit, context.DeadlineExceeded)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -247,7 +248,7 @@ func each[T any](hosts []host, do func(host) T) []T {
 var processors = map[string]string{"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm", "armv6l": "arm", "i686": "386", "riscv64": "riscv64"}
 
 // errNoProgram reports that there is no agent for the processor of a host.
-var errNoProgram = errors.New("there is no agent for its processor")
+var errNoProgram = i18n.Errorf("there is no agent for its processor")
 
 // program returns the agent for a processor, and its digest.
 func (s settings) program(processor string) (program, error) {
@@ -257,11 +258,11 @@ func (s settings) program(processor string) (program, error) {
 		path = s.agent
 	}
 	if path == "" {
-		return program{}, fmt.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)
+		return program{}, i18n.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)
 	}
 	text, err := ReadAgent(path)
 	if errors.Is(err, fs.ErrNotExist) && name != ownProcessor {
-		return program{}, fmt.Errorf("%w: %w", errNoProgram, target.MissingAgent(name, path))
+		return program{}, i18n.Errorf("%w: %w", errNoProgram, target.MissingAgent(name, path))
 	}
 	if err != nil {
 		return program{}, err
@@ -280,10 +281,10 @@ func digestOf(text []byte) string {
 func ReadAgent(path string) ([]byte, error) {
 	text, err := os.ReadFile(home(path))
 	if err != nil {
-		return nil, fmt.Errorf("read the agent: %w", err)
+		return nil, i18n.Errorf("read the agent: %w", err)
 	}
 	if !bytes.HasPrefix(text, []byte("\x7fELF")) && !bytes.HasPrefix(text, []byte("#!")) {
-		return nil, fmt.Errorf("read the agent: %s is no program for Linux", path)
+		return nil, i18n.Errorf("read the agent: %s is no program for Linux", path)
 	}
 	return text, nil
 }

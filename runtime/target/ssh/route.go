@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // defaultAccount is tried where a target names no account.
@@ -146,7 +146,7 @@ func (r route) open(ctx context.Context, account, agent string) (conn net.Conn, 
 	near, far := net.Pipe()
 	proxy, err := startChild("", agent, far, r.proxyCommand(account)...)
 	if err != nil {
-		return nil, nil, fmt.Errorf("start the proxy: %w", err)
+		return nil, nil, i18n.Errorf("start the proxy: %w", err)
 	}
 	go func() {
 		_, _ = io.Copy(proxy.input, far)

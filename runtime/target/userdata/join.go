@@ -2,8 +2,9 @@ package userdata
 
 import (
 	"encoding/base64"
-	"fmt"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Join are the user data of a machine of a cloud. Others may read them there, so they hold no password: the agent exchanges the
@@ -36,7 +37,7 @@ func ParseJoin(text string) (j Join, is bool, err error) {
 	}
 	ca, err := base64.StdEncoding.DecodeString(keys[embedded+keyJoinCA])
 	if err != nil {
-		return j, true, fmt.Errorf("read user data: %s: %w", keyJoinCA, err)
+		return j, true, i18n.Errorf("read user data: %s: %w", keyJoinCA, err)
 	}
 	j = Join{URL: keys[keyJoinURL], CA: string(ca), Token: keys[keyJoinToken]}
 	return j, j.URL != "", nil

@@ -1,19 +1,19 @@
 package userdata
 
 import (
-	"fmt"
 	"unicode/utf8"
 
 	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // properties parses Java properties (TG-42). If a key occurs twice, the last value is used.
 func properties(text string) (map[string]string, error) {
 	if len(text) > MaxBytes {
-		return nil, fmt.Errorf("%d bytes, the limit is %d", len(text), MaxBytes)
+		return nil, i18n.Errorf("%d bytes, the limit is %d", len(text), MaxBytes)
 	}
 	if !utf8.ValidString(text) {
-		return nil, fmt.Errorf("the text is not UTF-8")
+		return nil, i18n.Errorf("the text is not UTF-8")
 	}
 	entries, err := javaprops.Decode(text)
 	if err != nil {
@@ -22,7 +22,7 @@ func properties(text string) (map[string]string, error) {
 	keys := make(map[string]string, len(entries))
 	for n, e := range entries {
 		if e.Key == "" {
-			return nil, fmt.Errorf("entry %d has no key", n+1)
+			return nil, i18n.Errorf("entry %d has no key", n+1)
 		}
 		keys[e.Key] = e.Value
 	}

@@ -3,12 +3,12 @@ package userdata
 import (
 	"encoding/base64"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/bus"
 )
@@ -112,7 +112,7 @@ func Parse(text string, open func(name string) ([]byte, error)) (Data, error) {
 func Keys(text string) (map[string]string, error) {
 	keys, err := properties(text)
 	if err != nil {
-		return nil, fmt.Errorf("read user data: %w", err)
+		return nil, i18n.Errorf("read user data: %w", err)
 	}
 	return keys, nil
 }
@@ -122,7 +122,7 @@ func Of(keys map[string]string, open func(name string) ([]byte, error)) (Data, e
 	p := &parsed{open: open, keys: keys}
 	d := p.data()
 	if err := errors.Join(p.errs...); err != nil {
-		return Data{}, fmt.Errorf("read user data: %w", err)
+		return Data{}, i18n.Errorf("read user data: %w", err)
 	}
 	return d, nil
 }
@@ -209,7 +209,7 @@ func (p *parsed) stores(s *bus.Settings) {
 	}
 }
 
-func (p *parsed) reject(key, why string) { p.errs = append(p.errs, fmt.Errorf("%s %s", key, why)) }
+func (p *parsed) reject(key, why string) { p.errs = append(p.errs, i18n.Errorf("%s %s", key, why)) }
 
 func (p *parsed) flag(key string) bool {
 	on, err := scalar.Bool(p.keys[key])
@@ -237,12 +237,12 @@ func (p *parsed) file(key string) string {
 	case p.keys[key] == "":
 		return ""
 	case p.open == nil:
-		err = errors.New("the file is not embedded")
+		err = i18n.Errorf("the file is not embedded")
 	default:
 		content, err = p.open(p.keys[key])
 	}
 	if err == nil && !utf8.Valid(content) {
-		err = errors.New("it is not a PEM file")
+		err = i18n.Errorf("it is not a PEM file")
 	}
 	if err != nil {
 		p.reject(key, "cannot be read: "+err.Error())

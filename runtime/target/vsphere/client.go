@@ -3,13 +3,12 @@ package vsphere
 import (
 	"context"
 	"crypto/tls"
-	"errors"
-	"fmt"
 	"net/http"
 	"net/http/cookiejar"
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -85,7 +84,7 @@ func login(ctx context.Context, a account, dial cloud.Dial) (*client, error) {
 
 func (c *client) manager(name string) ref { return c.content.get(name).asRef() }
 
-var errSingleHost = errors.New("this server is a single host, which cannot clone machines")
+var errSingleHost = i18n.Errorf("this server is a single host, which cannot clone machines")
 
 // checkVCenter refuses a host of ESXi (API reference, AboutInfo.apiType).
 func (c *client) checkVCenter() error {
@@ -122,7 +121,7 @@ func (o object) text(path string) string { return o.values[path].text }
 func (c *client) get(ctx context.Context, on ref, paths ...string) (object, error) {
 	all, err := c.retrieve(ctx, on.kind, paths, el("objectSet", on.as("obj")))
 	if err == nil && len(all) == 0 {
-		err = fmt.Errorf("%s has no properties", on.id)
+		err = i18n.Errorf("%s has no properties", on.id)
 	}
 	if err != nil {
 		return object{ref: on}, err

@@ -2,12 +2,11 @@ package vsphere
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"net/url"
 	"os"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -25,7 +24,7 @@ func readGovc(endpoint string) (g govc, err error) {
 		return g, nil
 	}
 	if err != nil {
-		return g, fmt.Errorf("GOVC_URL: %w", err)
+		return g, i18n.Errorf("GOVC_URL: %w", err)
 	}
 	password, _ := own.User.Password()
 	g.user = cmp.Or(valueOrFile("GOVC_USERNAME"), own.User.Username())
@@ -48,7 +47,7 @@ func valueOrFile(variable string) string {
 }
 
 // errEndpoint does not quote the address, because that may contain a password.
-var errEndpoint = errors.New("the address of vCenter must be a host name, or such as https://vcenter.example.org/sdk")
+var errEndpoint = i18n.Errorf("the address of vCenter must be a host name, or such as https://vcenter.example.org/sdk")
 
 // parseEndpoint completes the address of a server as govc does. It returns the zero value for "".
 func parseEndpoint(text string) (url.URL, error) {
@@ -71,7 +70,7 @@ func accountOf(answers target.Answers) (govc, error) {
 	endpoint := strings.TrimSpace(answers[target.TopicEndpoint])
 	given, err := parseEndpoint(endpoint)
 	if err == nil && given.User != nil {
-		err = errors.New("the address of vCenter must not contain an account; give user and password by themselves")
+		err = i18n.Errorf("the address of vCenter must not contain an account; give user and password by themselves")
 	}
 	if err != nil {
 		return govc{}, err

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -276,7 +277,7 @@ func (h *Handler) Destroy(ctx context.Context, m target.Spec) error {
 	}))
 }
 
-var errOtherLabels = errors.New("it has the labels of another machine")
+var errOtherLabels = i18n.Errorf("it has the labels of another machine")
 
 // destroy removes a virtual machine, unless its labels name another one. Its instance UUID is derived from the key, so
 // that is enough when somebody removed the labels.
@@ -286,7 +287,7 @@ func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
 		return err
 	}
 	if other, ours := keyOf(labelled); ours && other != k {
-		return fmt.Errorf("%w: %s", errOtherLabels, other)
+		return i18n.Errorf("%w: %s", errOtherLabels, other)
 	}
 	if o.text(propState) != poweredOff {
 		if _, err := c.run(ctx, o.ref, "PowerOffVM_Task"); err != nil {

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -19,7 +20,7 @@ var _ target.Proposer = (*Handler)(nil)
 // leastMemory is the memory in MB that a proposed machine has, also if its template has less.
 const leastMemory = 2048
 
-var errNoTemplate = errors.New("the account sees no template in this data center")
+var errNoTemplate = i18n.Errorf("the account sees no template in this data center")
 
 // Propose implements target.Proposer. The variables of govc give the defaults. Of several data centers or clusters it
 // chooses none, because nothing says which one is meant for tests.
@@ -126,7 +127,7 @@ func noChoice(choices []target.Choice, what string) error {
 	if len(choices) > 0 {
 		return nil
 	}
-	return fmt.Errorf("the account sees no %s; give it the role Read-only there", what)
+	return i18n.Errorf("the account sees no %s; give it the role Read-only there", what)
 }
 
 // pathOf returns the path within a folder of what a variable of govc names, by its whole path or by its last name.

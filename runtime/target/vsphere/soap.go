@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ref refers to an object of vSphere.
@@ -192,7 +194,7 @@ func (c *client) request(ctx context.Context, on ref, method string, arguments .
 	}
 	var envelope node
 	if err := xml.NewDecoder(io.LimitReader(answer.Body, 1<<28)).Decode(&envelope); err != nil {
-		return node{}, fmt.Errorf("read the answer of %s: %w", c.url, err)
+		return node{}, i18n.Errorf("read the answer of %s: %w", c.url, err)
 	}
 	body := envelope.get("Body")
 	if f := body.get("Fault"); f.name != "" {

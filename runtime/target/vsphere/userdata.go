@@ -4,11 +4,10 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -22,7 +21,7 @@ const userDataPath = "/etc/roboconf-agent/user-data"
 // forAgent is the value that agents with the setting @iaas-vmware ask for (TG-41).
 const forAgent = "guestinfo.roboconf.userdata"
 
-var errUserData = errors.New("the user data are too long")
+var errUserData = i18n.Errorf("the user data are too long")
 
 // file is an entry of the module write_files.
 type file struct {
@@ -59,7 +58,7 @@ func cloudConfig(userData string) string {
 func guestInfo(s target.Spec) (map[string]string, error) {
 	userData, err := cloud.UserData(cloudConfig(s.UserData), mostUserData)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errUserData, err)
+		return nil, i18n.Errorf("%w: %w", errUserData, err)
 	}
 	encoding := "base64"
 	if bytes.HasPrefix(userData, []byte{0x1f, 0x8b}) { // the data source does not look whether they are compressed

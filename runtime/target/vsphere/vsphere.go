@@ -7,12 +7,12 @@ package vsphere
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/url"
 	"path"
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -118,7 +118,7 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 	}))
 }
 
-var errNested = errors.New("machines of vSphere cannot contain machines")
+var errNested = i18n.Errorf("machines of vSphere cannot contain machines")
 
 // spec parses the properties of a machine, and refuses nested ones (TG-35).
 func (h *Handler) spec(op string, m target.Spec) (settings, error) {

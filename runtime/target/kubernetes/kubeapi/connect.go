@@ -7,8 +7,6 @@ package kubeapi
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"net/http"
@@ -24,6 +22,7 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"k8s.io/klog/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -80,7 +79,7 @@ func (n Network) Connect(properties map[string]string) (*Client, error) {
 	}
 	c.Server = strings.TrimSuffix(server.String(), "/")
 	if want := strings.TrimSuffix(properties[ServerKey], "/"); !InCluster() && want != "" && want != c.Server {
-		return nil, unusable(fmt.Errorf("the context %s leads to %s, but the target is for %s; correct %s, "+
+		return nil, unusable(i18n.Errorf("the context %s leads to %s, but the target is for %s; correct %s, "+
 			"or %s if the cluster has moved", c.Context, c.Server, want, ContextKey, ServerKey))
 	}
 	transport, err := rest.TransportFor(config)
@@ -117,11 +116,11 @@ func (c *Client) configure(properties map[string]string) (*rest.Config, error) {
 	chosen := file.Contexts[c.Context]
 	switch {
 	case c.Context == "":
-		return nil, fmt.Errorf("the kubeconfig has no current context; choose one of %s", names)
+		return nil, i18n.Errorf("the kubeconfig has no current context; choose one of %s", names)
 	case chosen == nil:
-		return nil, fmt.Errorf("the kubeconfig has no context %s; it has %s", c.Context, names)
+		return nil, i18n.Errorf("the kubeconfig has no context %s; it has %s", c.Context, names)
 	case file.Clusters[chosen.Cluster] == nil:
-		return nil, fmt.Errorf("the kubeconfig lacks the cluster %q of the context %s", chosen.Cluster, c.Context)
+		return nil, i18n.Errorf("the kubeconfig lacks the cluster %q of the context %s", chosen.Cluster, c.Context)
 	}
 	c.Namespace = cmp.Or(c.Namespace, chosen.Namespace, "default")
 	return clientcmd.NewNonInteractiveClientConfig(*file, c.Context, &clientcmd.ConfigOverrides{}, nil).ClientConfig()
@@ -136,7 +135,7 @@ func load(path string) (*clientcmdapi.Config, error) {
 	usual := cmp.Or(os.Getenv(clientcmd.RecommendedConfigPathEnvVar), filepath.Join(home, ".kube", "config"))
 	file, err := (&clientcmd.ClientConfigLoadingRules{ExplicitPath: path, Precedence: filepath.SplitList(usual)}).Load()
 	if err == nil && len(file.Contexts) == 0 {
-		err = errors.New("there is no context in " + cmp.Or(path, usual) +
+		err = i18n.Errorf("there is no context in " + cmp.Or(path, usual) +
 			"; log in to the cluster as for kubectl, or set KUBECONFIG")
 	}
 	return file, err

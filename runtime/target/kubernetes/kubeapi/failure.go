@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -70,13 +71,13 @@ func (c *Client) unanswered(r request, err error) error {
 		e.Err = err
 	case untrusted:
 		e.Class, e.Advice = target.Credentials, "get a new kubeconfig for the cluster"
-		e.Err = fmt.Errorf("the certificate of the API server %s is not trusted: %w", c.Server, err)
+		e.Err = i18n.Errorf("the certificate of the API server %s is not trusted: %w", c.Server, err)
 	case strings.HasPrefix(err.Error(), "getting credentials: "): // client-go, plugin/pkg/client/auth/exec
 		e.Class, e.Advice = target.Credentials, "log in to the cluster again"
-		e.Err = fmt.Errorf("the login program of the context %s failed: %w", c.Context, err)
+		e.Err = i18n.Errorf("the login program of the context %s failed: %w", c.Context, err)
 	default:
 		e.Class, e.Retry = target.Unavailable, true
-		e.Err = fmt.Errorf("the API server %s does not answer: %w", c.Server, err)
+		e.Err = i18n.Errorf("the API server %s does not answer: %w", c.Server, err)
 	}
 	return e
 }
@@ -89,28 +90,28 @@ func (c *Client) refused(r request, answer *http.Response) error {
 	}
 	e := r.failure()
 	e.Code, e.Request = string(s.Reason), answer.Header.Get("Audit-Id")
-	e.Err = errors.New(cmp.Or(s.Message, c.Server+" answers "+answer.Status))
+	e.Err = i18n.Errorf(cmp.Or(s.Message, c.Server+" answers "+answer.Status))
 	if seconds, err := strconv.Atoi(answer.Header.Get("Retry-After")); err == nil {
 		e.Wait = time.Duration(seconds) * time.Second
 	}
 	switch code := answer.StatusCode; {
 	case code == http.StatusUnauthorized && c.Context == "": // the kubelet renews the token, so a retry may succeed
 		e.Code, e.Retry = string(Unauthorized), true
-		e.Err = errors.New("the token of the manager's service account has expired or is not valid")
+		e.Err = i18n.Errorf("the token of the manager's service account has expired or is not valid")
 		e.Advice = "if that lasts, push again and delete the pod of the manager"
 	case code == http.StatusUnauthorized:
 		e.Class, e.Code, e.Advice = target.Credentials, string(Unauthorized), "log in to the cluster again"
-		e.Err = fmt.Errorf("the token or certificate of the context %s has expired or is not valid", c.Context)
+		e.Err = i18n.Errorf("the token or certificate of the context %s has expired or is not valid", c.Context)
 	case code == http.StatusForbidden:
 		c.forbidden(e)
 	case code == http.StatusTooManyRequests:
 		e.Class, e.Retry = target.Throttled, true
 	case code >= http.StatusInternalServerError || s.Kind == "":
 		e.Class, e.Retry = target.Unavailable, true
-		e.Err = fmt.Errorf("the API server is not available: %w", e.Err)
+		e.Err = i18n.Errorf("the API server is not available: %w", e.Err)
 	case s.Reason == NotFound && s.Details.Kind == "namespaces":
 		e.Class, e.Code = target.NotFound, string(NoNamespace)
-		e.Err = fmt.Errorf("the namespace %s does not exist", c.Namespace)
+		e.Err = i18n.Errorf("the namespace %s does not exist", c.Namespace)
 		e.Advice = "have it created, or name another one in " + NamespaceKey
 	case s.Reason == NotFound:
 		e.Class = target.NotFound
@@ -128,13 +129,13 @@ func (c *Client) forbidden(e *target.Error) {
 	if _, cause, found := strings.Cut(message, " is forbidden: "); found {
 		message = cause
 	}
-	e.Class, e.Err = target.Invalid, errors.New(message)
+	e.Class, e.Err = target.Invalid, i18n.Errorf(message)
 	var user, verb, resource string
 	_, other := fmt.Sscanf(message, "User %q cannot %s resource %q", &user, &verb, &resource)
 	switch {
 	case other == nil:
 		e.Class, e.Code, e.Advice = target.Credentials, string(NoRight), RoleAdvice
-		e.Err = fmt.Errorf("%s may not %s %s in the namespace %s", user, verb, resource, c.Namespace)
+		e.Err = i18n.Errorf("%s may not %s %s in the namespace %s", user, verb, resource, c.Namespace)
 	case strings.Contains(message, "attempting to grant RBAC permissions"):
 		e.Class, e.Code, e.Advice = target.Credentials, string(NoRight), RoleAdvice
 	case strings.HasPrefix(message, "exceeded quota"):

@@ -15,6 +15,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -65,7 +66,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 	case err != nil && ctx.Err() != nil:
 		e.Err = context.Cause(ctx)
 	case err != nil:
-		e.Class, e.Err = target.Unavailable, fmt.Errorf("the connection ended before the command: %w", err)
+		e.Class, e.Err = target.Unavailable, i18n.Errorf("the connection ended before the command: %w", err)
 	case end.Status == "Success":
 		return 0, nil
 	default:
@@ -74,7 +75,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 				return exit, nil
 			}
 		}
-		e.Err = errors.New(strings.ReplaceAll(end.Message, "Internal error occurred: ", ""))
+		e.Err = i18n.Errorf(strings.ReplaceAll(end.Message, "Internal error occurred: ", ""))
 	}
 	return 0, e
 }
@@ -130,7 +131,7 @@ func sendInput(ctx context.Context, ws *websocket.Conn, in io.Reader) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("read the input: %w", err)
+			return i18n.Errorf("read the input: %w", err)
 		}
 	}
 }

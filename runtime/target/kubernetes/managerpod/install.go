@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
@@ -122,7 +123,7 @@ func (p *Pod) grant(ctx context.Context) error {
 }
 
 // errNoAccount reports that neither the user nor an administrator provides the account.
-var errNoAccount = errors.New("the manager needs an account with a Role, which you may not create")
+var errNoAccount = i18n.Errorf("the manager needs an account with a Role, which you may not create")
 
 // tryPod returns why the pod would be refused. Its StatefulSet would be accepted, and then wait for ever.
 func (p *Pod) tryPod(ctx context.Context, grants bool) error {
@@ -133,7 +134,7 @@ func (p *Pod) tryPod(ctx context.Context, grants bool) error {
 	err := p.api.DryRun(ctx, pod)
 	// The text is that of plugin/pkg/admission/serviceaccount in Kubernetes.
 	if err != nil && !grants && strings.Contains(err.Error(), "error looking up service account") {
-		return fmt.Errorf("%w; roboconf env role %s prints them for an administrator", errNoAccount, p.Environment)
+		return i18n.Errorf("%w; roboconf env role %s prints them for an administrator", errNoAccount, p.Environment)
 	}
 	return err
 }

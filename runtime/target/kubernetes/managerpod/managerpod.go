@@ -5,11 +5,11 @@ package managerpod
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
@@ -47,7 +47,7 @@ func (p *Pod) Run(ctx context.Context, command []string, in io.Reader, out, comp
 	streams := cluster.Terminal{In: in, Out: out, Err: complaints}
 	exit, err := p.api.Exec(ctx, kubeapi.PodName(p.name()), container, command, streams)
 	if err == nil && exit != 0 {
-		err = fmt.Errorf("exit code %d", exit)
+		err = i18n.Errorf("exit code %d", exit)
 	}
 	return err
 }
@@ -65,7 +65,7 @@ func (p *Pod) Exists(ctx context.Context) (bool, error) {
 // find reads an object of the manager. It is an error if something else has its name.
 func (p *Pod) find(ctx context.Context, o kubeapi.Object) (found bool, err error) {
 	if found, err = p.api.Get(ctx, p.name(), o); found && !p.owns(o) {
-		return false, fmt.Errorf("the manager needs the name of the %s %s, which roboconf did not make; "+
+		return false, i18n.Errorf("the manager needs the name of the %s %s, which roboconf did not make; "+
 			"remove that, or use another namespace", o.Resource().Kind, p.name())
 	}
 	return found, err
@@ -116,7 +116,7 @@ func (p *Pod) poll(
 		case err != nil, why == "":
 			return err
 		case lasts, time.Since(began) > limit:
-			return fmt.Errorf("the manager in %s: %s", p, why)
+			return i18n.Errorf("the manager in %s: %s", p, why)
 		case why != last:
 			last, since = why, time.Now()
 		case !told[why] && time.Since(since) > moment:
@@ -124,7 +124,7 @@ func (p *Pod) poll(
 			progress("the manager: " + why)
 		}
 		if err := target.Pause(ctx, min(max(pause, time.Since(began)/20), moment)); err != nil {
-			return fmt.Errorf("the manager in %s: %s: %w", p, why, err)
+			return i18n.Errorf("the manager in %s: %s: %w", p, why, err)
 		}
 	}
 }
