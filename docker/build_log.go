@@ -3,6 +3,7 @@ package docker
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -110,7 +111,7 @@ func (l *buildLog) report(output bool) {
 	}
 	l.mu.Unlock()
 	for _, line := range lines {
-		l.progress.say("%.*s", buildLineWidth, line)
+		l.progress.say("%s", fmt.Sprintf("%.*s", buildLineWidth, line))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 const twoStages = `# a comment
@@ -51,7 +52,7 @@ func TestAFailedBuildLeadsToItsLine(t *testing.T) {
 
 func TestCachedStepsAreNoProgress(t *testing.T) {
 	var lines []string
-	log := newBuildLog(nil, func(text string) { lines = append(lines, text) })
+	log := newBuildLog(nil, func(text i18n.Text) { lines = append(lines, text.String()) })
 	_, _ = io.WriteString(log, "#1 [internal] load .dockerignore\n#5 [2/3] COPY . .\n#5 CACHED\n"+
 		"#6 [3/3] RUN make\n#6 1.0 cc a.c\n")
 	if log.report(true); !slices.Equal(lines, []string{"[3/3] RUN make", "  cc a.c"}) {
@@ -90,7 +91,7 @@ func FuzzBuildLog(f *testing.F) {
 	f.Add("#3 [internal] load metadata for golang:1\n#5 [build 2/2] RUN go build\n#5 0.3 no\n#5 ERROR: 1\n", uint(9))
 	f.Add("Step 3/6 : RUN go build\rno Go files\n[2/2] STEP 3/3: COPY b /b\nDockerfile:3\n", uint(20))
 	f.Fuzz(func(t *testing.T, output string, cut uint) {
-		log := newBuildLog(&dockerfile.Context{Text: twoStages}, func(string) {})
+		log := newBuildLog(&dockerfile.Context{Text: twoStages}, func(i18n.Text) {})
 		cut %= uint(len(output) + 1)
 		_, _ = io.WriteString(log, output[:cut])
 		log.report(true)

@@ -66,7 +66,10 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	made := h.createFor(ctx, e, s, with, tag)
 	if made != nil && !conflicts(made) {
 		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) { // another process destroys the machine
-			return none, &target.Error{Op: "create the machine", Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true, Err: made}
+			return none, &target.Error{
+				Op: i18n.Key("create the machine"), Target: Name, Scope: s.Key.Scope,
+				Class: target.Conflict, Retry: true, Err: made,
+			}
 		}
 		return none, made
 	}
@@ -278,8 +281,8 @@ func (e *Engine) machine(ctx context.Context, k target.Key) (inspected, error) {
 	}
 	if found, ours := target.KeyOf(got.Container.Config.Labels); !ours || found != k {
 		return there, &target.Error{
-			Op: "inspect the machine", Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: i18n.Errorf("the container %s belongs to something else", k.Name(nameLimit)), Advice: "remove it, or rename it",
+			Op: i18n.Key("inspect the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
+			Err: i18n.Errorf("the container %s belongs to something else", k.Name(nameLimit)), Fix: "remove it, or rename it",
 		}
 	}
 	there.InspectResponse = got.Container
@@ -301,7 +304,7 @@ func (e *Engine) settled(ctx context.Context, k target.Key) (inspected, error) {
 	}
 	if slices.ContainsFunc(listed.Items, func(c container.Summary) bool { return slices.Contains(c.Names, "/"+name) }) {
 		return there, &target.Error{
-			Op: "inspect the machine", Target: Name, Scope: k.Scope, Class: target.Conflict, Retry: true,
+			Op: i18n.Key("inspect the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict, Retry: true,
 			Err: i18n.Errorf("the engine is still creating the container %s", name),
 		}
 	}

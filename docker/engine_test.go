@@ -19,6 +19,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -90,7 +91,7 @@ func TestNoNetworkIsLeft(t *testing.T) {
 	} {
 		_, err := pretendEngine(t, map[string]string{"/networks/create": `{"message":"` + says + `"}`}).Network(t.Context(), "x")
 		var e *target.Error
-		if !errors.As(err, &e) || e.Class != target.Quota || e.Retry || e.Advice != noNetwork {
+		if !errors.As(err, &e) || e.Class != target.Quota || e.Retry || e.Fix.String() != noNetwork {
 			t.Errorf("%s: %+v", says, err)
 		}
 	}
@@ -175,7 +176,8 @@ func TestPullIsToldOnce(t *testing.T) {
 	e := pretendEngine(t, nil)
 	var told []string
 	for range 3 {
-		if _, err := e.Prepare(t.Context(), Image{Tag: "shop:1", Pull: "shop:1"}, func(text string) { told = append(told, text) }); err == nil {
+		if _, err := e.Prepare(t.Context(), Image{Tag: "shop:1", Pull: "shop:1"},
+			func(text i18n.Text) { told = append(told, text.String()) }); err == nil {
 			t.Fatal("it is there")
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/containerd/errdefs"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -33,7 +34,7 @@ var said = []struct {
 	words  string
 	class  target.Class
 	retry  bool
-	advice string
+	advice i18n.Text
 }{
 	{"port is already allocated", target.Conflict, false, portAdvice},
 	{"address already in use", target.Conflict, false, portAdvice},
@@ -50,27 +51,28 @@ var portTaken = regexp.MustCompile(`(?i):(\d+)(?: failed: port is already alloca
 
 // short replaces the text of an error. errors.Is still finds the original error.
 type short struct {
-	text string
+	text i18n.Text
 	error
 }
 
-func (s short) Error() string { return s.text }
-func (s short) Unwrap() error { return s.error }
+func (s short) Error() string    { return s.text.String() }
+func (s short) Words() i18n.Text { return s.text }
+func (s short) Unwrap() error    { return s.error }
 
 // shorten removes unhelpful parts of an engine's error text.
 func shorten(err error) error {
 	text := err.Error()
 	if port := portTaken.FindStringSubmatch(text); port != nil {
-		return short{"port " + port[1] + " of this host is in use", err}
+		return short{i18n.Textf("port %s of this host is in use", port[1]), err}
 	}
 	if said := strings.ReplaceAll(text, "Error response from daemon: ", ""); said != text {
-		return short{said, err}
+		return short{i18n.Pending(said), err}
 	}
 	return err
 }
 
 // failure converts an error of the engine to a target.Error with its class (TG-114); nil stays nil.
-func failure(op string, s target.Spec, err error) error {
+func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -81,19 +83,19 @@ func failure(op string, s target.Spec, err error) error {
 }
 
 // Classify returns an error of the engine with its class.
-func Classify(op string, s target.Spec, err error) *target.Error {
-	e := &target.Error{Op: op, Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
+func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
+	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
 	for _, w := range said {
 		if strings.Contains(strings.ToLower(err.Error()), w.words) {
-			e.Class, e.Retry, e.Advice = w.class, w.retry, w.advice
+			e.Class, e.Retry, e.Fix = w.class, w.retry, w.advice
 			return e
 		}
 	}
 	switch {
 	case errors.Is(err, errNoAgent) && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, exec.ErrNotFound):
-		e.Class, e.Advice = target.Invalid, "set the property docker.agent to a program that this account may run"
+		e.Class, e.Fix = target.Invalid, "set the property docker.agent to a program that this account may run"
 	case errors.Is(err, errNoAgent):
-		e.Class, e.Advice = target.NotFound, "set the property docker.agent to the program roboconf-agent"
+		e.Class, e.Fix = target.NotFound, "set the property docker.agent to the program roboconf-agent"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		e.Class, e.Retry = target.Timeout, true
 	case errors.Is(err, ErrPermission), errdefs.IsPermissionDenied(err), errdefs.IsUnauthorized(err):
@@ -113,4 +115,4 @@ func Classify(op string, s target.Spec, err error) *target.Error {
 }
 
 // failureOf does the same for operations that concern no single machine.
-func failureOf(op string, err error) error { return failure(op, target.Spec{}, err) }
+func failureOf(op i18n.Text, err error) error { return failure(op, target.Spec{}, err) }

@@ -212,7 +212,7 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe the container engine"
 	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
+	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
 	e, err := h.engine(ctx, s.endpoint)
@@ -267,7 +267,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 
 // Network implements target.Networked. Others do not reach the containers of an engine, except by published ports.
 func (h *Handler) Network(map[string]string) target.Network {
-	return target.Network{Name: "containers of this host", Closed: true, Inner: true}
+	return target.Network{Name: i18n.Key("containers of this host"), Closed: true, Inner: true}
 }
 
 // phases maps the states of a container to those of a machine.

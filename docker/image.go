@@ -75,11 +75,11 @@ func (i Image) With(packages []string) Image {
 const RegistryIdleTimeout = 20 * time.Second
 
 // Progress receives the progress of an image as text; it may be nil.
-type Progress func(text string)
+type Progress func(i18n.Text)
 
-func (p Progress) say(format string, args ...any) {
+func (p Progress) say(format i18n.Text, args ...any) {
 	if p != nil {
-		p(fmt.Sprintf(format, args...))
+		p(i18n.Textf(format, args...))
 	}
 }
 
@@ -255,7 +255,7 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	got, err := e.api.ImagePull(heard, i.Pull, options)
 	if err == nil {
 		err = pulled(got.JSONMessages(heard), func() { silence.Reset(RegistryIdleTimeout) },
-			func(text string) { progress.say("pulling %s: %s", i.Pull, text) })
+			func(text i18n.Text) { progress.say("pulling %s: %s", i.Pull, text) })
 	}
 	if heard.Err() != nil {
 		err = context.Cause(heard)
@@ -273,9 +273,9 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 }
 
 // pulled reads the messages of a pull and reports the progress of all layers together.
-func pulled(messages iter.Seq2[jsonstream.Message, error], heard func(), progress func(text string)) error {
+func pulled(messages iter.Seq2[jsonstream.Message, error], heard func(), progress func(i18n.Text)) error {
 	have, all := map[string]int64{}, map[string]int64{}
-	before := ""
+	var before i18n.Text
 	for m, err := range messages {
 		heard()
 		switch {
@@ -291,7 +291,7 @@ func pulled(messages iter.Seq2[jsonstream.Message, error], heard func(), progres
 		for id := range all {
 			done, total = done+have[id], total+all[id]
 		}
-		if now := fmt.Sprintf("%d of %d MB", done>>20, total>>20); now != before {
+		if now := i18n.Textf("%d of %d MB", done>>20, total>>20); now != before {
 			before = now
 			progress(now)
 		}
@@ -307,7 +307,8 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 	}
 	packages, missing := host.Closure(i.allPackages()...)
 	if slices.ContainsFunc(missing, func(p string) bool { return !slices.Contains(hostimage.Minimal, p) }) {
-		return i18n.Errorf("build an image from this host's packages: %q are missing; install them, or connect this host to a network", missing)
+		return i18n.Errorf("build an image from this host's packages: %q are missing; install them, or connect "+
+			"this host to a network", missing)
 	}
 	if err := host.Finished(packages); err != nil {
 		return i18n.Errorf("build an image from this host's packages: %w", err)

@@ -47,8 +47,8 @@ func (h *Handler) imageFor(ctx context.Context, e *Engine, s settings) (string, 
 		return s.imageID, err
 	}
 	return "", &target.Error{
-		Op: "create the machine", Target: Name, Class: target.NotFound,
-		Err: i18n.Errorf("the engine does not have the image %s any more", s.image.Tag), Advice: "apply the files again, which builds it",
+		Op: i18n.Key("create the machine"), Target: Name, Class: target.NotFound,
+		Err: i18n.Errorf("the engine does not have the image %s any more", s.image.Tag), Fix: "apply the files again, which builds it",
 	}
 }
 
@@ -77,7 +77,7 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, volumes []image.Volum
 			m.Type, m.Source, m.VolumeOptions = mount.TypeVolume, made[0].Source, &mount.VolumeOptions{NoCopy: v.NoCopy}
 		} else if _, err := os.Stat(v.Source); errors.Is(err, fs.ErrNotExist) { // as Compose does, but not for root
 			if err := os.MkdirAll(v.Source, 0o755); err != nil {
-				return nil, &target.Error{Op: "create the machine", Target: Name, Scope: k.Scope, Class: target.Invalid, Err: err}
+				return nil, &target.Error{Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Invalid, Err: err}
 			}
 		}
 		list = append(list, m)

@@ -182,13 +182,13 @@ func (a *aptReader) line(line string) {
 		if done, err := strconv.ParseFloat(fields[min(1, len(fields)-1)], 64); err == nil && int(done)/5 != a.percent {
 			a.percent = int(done) / 5
 			a.progress.say("%s: %.0f %%",
-				map[string]string{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], done)
+				map[string]i18n.Text{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], done)
 		}
 	case "E", "Err", "W":
 		a.problems = append(a.problems, line)
 	default:
-		if strings.HasPrefix(line, "Need to get ") {
-			a.progress.say("n%s", strings.TrimSuffix(line[1:], " of archives."))
+		if size, is := strings.CutPrefix(line, "Need to get "); is {
+			a.progress.say("need to get %s", strings.TrimSuffix(size, " of archives."))
 		}
 		if strings.HasPrefix(line, "dpkg: error") || strings.Contains(line, "No space left") {
 			a.problems = append(a.problems, line)
@@ -204,7 +204,8 @@ func (a *aptReader) trouble(err error) error {
 	var unknown []string
 	for _, line := range a.problems {
 		if strings.Contains(line, "Failed to fetch") {
-			return i18n.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image save, load)", ErrUnreachable, line)
+			return i18n.Errorf("%w: %s; check the network, or copy the image from another host (roboconf image "+
+				"save, load)", ErrUnreachable, line)
 		}
 		if found := missing.FindStringSubmatch(line); found != nil {
 			unknown = append(unknown, found[1]+found[2])
@@ -214,7 +215,7 @@ func (a *aptReader) trouble(err error) error {
 	case unknown != nil:
 		return i18n.Errorf("no mirror has the package %s; correct its name", strings.Join(unknown, ", "))
 	case a.problems != nil:
-		return i18n.Errorf(strings.Join(a.problems, "; "))
+		return errors.New(strings.Join(a.problems, "; "))
 	}
 	return err
 }

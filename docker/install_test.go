@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 func TestTheSamePackagesAreTheSameImage(t *testing.T) {
@@ -57,7 +59,7 @@ func TestWhatAptSays(t *testing.T) {
 		}
 	}
 	var said []string
-	a := aptReader{progress: func(text string) { said = append(said, text) }}
+	a := aptReader{progress: func(text i18n.Text) { said = append(said, text.String()) }}
 	_, _ = a.Write([]byte("Need to get 2,389 kB of archives.\ndlstatus:1:20.4:Retrieving\ndlstatus:1:21.4:Retrieving\npmstatus:jq:40.0:Unpacking jq\n"))
 	if want := []string{"need to get 2,389 kB", "downloading packages: 20 %", "installing packages: 40 %"}; !slices.Equal(said, want) {
 		t.Errorf("%q", said)

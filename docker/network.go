@@ -47,10 +47,11 @@ func (e *Engine) Network(ctx context.Context, deployment string) (Network, error
 		}
 	}
 	if err != nil {
-		return Network{}, failureOf("create the network "+name, err)
+		return Network{}, failureOf(i18n.Textf("create the network %s", name), err)
 	}
 	if there.Network.Labels[LabelDeployment] != deployment {
-		return Network{}, i18n.Errorf("create the network %s: a network with that name exists that does not belong to this deployment; remove or rename it", name)
+		return Network{}, i18n.Errorf("create the network %s: a network with that name exists that does not "+
+			"belong to this deployment; remove or rename it", name)
 	}
 	for _, c := range there.Network.IPAM.Config {
 		if c.Gateway.Is4() {
@@ -121,7 +122,7 @@ func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 	case len(there.Network.Containers) == 0 && strings.Contains(err.Error(), "active endpoints"):
 		return i18n.Errorf("remove the network %s: %w", name, ErrNetworkStays)
 	}
-	return failureOf("remove the network "+name, err)
+	return failureOf(i18n.Textf("remove the network %s", name), err)
 }
 
 // route describes how containers reach this host.

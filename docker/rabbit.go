@@ -95,7 +95,8 @@ func (e *Engine) createRabbit(ctx context.Context, name, tag string, o RabbitOpt
 	port, _ := network.PortFrom(amqpPort, network.TCP)
 	if there, err := e.api.ContainerInspect(ctx, name, client.ContainerInspectOptions{}); err == nil {
 		if there.Container.Config.Labels[LabelDeployment] != o.Deployment {
-			return "", "", false, i18n.Errorf("a container with that name exists that does not belong to this deployment; remove or rename it")
+			return "", "", false, i18n.Errorf("a container with that name exists that does not belong to this " +
+				"deployment; remove or rename it")
 		}
 		for _, bound := range there.Container.HostConfig.PortBindings {
 			address = net.JoinHostPort(bound[0].HostIP.String(), bound[0].HostPort)

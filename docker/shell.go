@@ -104,7 +104,7 @@ func (e *Engine) shellStart(ctx context.Context, id string) (dir string, env []s
 	}
 	if _, err = e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: "/bin/sh"}); absent(err) {
 		err = i18n.Errorf("its image has no /bin/sh")
-		return "", nil, &target.Error{Op: "open a shell", Target: Name, Class: target.Invalid, Err: err}
+		return "", nil, &target.Error{Op: i18n.Key("open a shell"), Target: Name, Class: target.Invalid, Err: err}
 	}
 	return "", program.EnvOf(got.Container.Config.Env), err
 }

@@ -185,7 +185,8 @@ func standalone(file string) (static, error) {
 		return static{}, i18n.Errorf("%s is not a Linux program: %w; use roboconf on Linux, or --machines processes", file, err)
 	}
 	if slices.ContainsFunc(parts.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
-		return static{}, i18n.Errorf("%s is dynamically linked, but the container has no libraries; build it with CGO_ENABLED=0 (as make build does)", file)
+		return static{}, i18n.Errorf("%s is dynamically linked, but the container has no libraries; build it "+
+			"with CGO_ENABLED=0 (as make build does)", file)
 	}
 	h := sha256.New()
 	if _, err := io.Copy(h, io.NewSectionReader(f, 0, 1<<62)); err != nil {

@@ -7,8 +7,6 @@ import (
 	"io"
 
 	"github.com/moby/moby/api/pkg/stdcopy"
-
-	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // answered reads the messages of a long request to the end. It returns the first error among them.
@@ -27,7 +25,7 @@ func answers(r io.Reader, progress func(text string)) error {
 		case err != nil:
 			return err
 		case m.Error != "":
-			return i18n.Errorf(m.Error)
+			return errors.New(m.Error)
 		}
 		progress(m.Stream)
 	}

@@ -3,9 +3,10 @@ package samples
 
 import (
 	"embed"
-	"fmt"
 	"io/fs"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 //go:embed all:lamp all:openpaas all:hello all:iot all:stream all:replicas
@@ -13,9 +14,9 @@ var files embed.FS
 
 // Sample is a complete application.
 type Sample struct {
-	Name  string // its folder
-	Title string // for users
-	FS    fs.FS  // the application's folder
+	Name  string    // its folder
+	Title i18n.Text // for users
+	FS    fs.FS     // the application's folder
 }
 
 // All returns the samples, the first one for beginners.
@@ -39,10 +40,10 @@ func Find(name string) (Sample, error) {
 		}
 		names = append(names, s.Name)
 	}
-	return Sample{}, fmt.Errorf("unknown sample %q: use one of %s", name, strings.Join(names, ", "))
+	return Sample{}, i18n.Errorf("unknown sample %q: use one of %s", name, strings.Join(names, ", "))
 }
 
-func sample(name, title string) Sample {
+func sample(name string, title i18n.Text) Sample {
 	dir, err := fs.Sub(files, name)
 	if err != nil {
 		panic("samples: " + err.Error()) // the names above are valid paths

@@ -17,6 +17,7 @@ import (
 
 	"github.com/getkin/kin-openapi/openapi3"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -220,7 +221,7 @@ type needs struct {
 func (d demands) Estimate(context.Context, string, *template.Template, func(string) bool) (platform.Estimate, error) {
 	d.plans.Add(1)
 	var e platform.Estimate
-	e.Reach.Blockers = d.blockers
+	e.Reach.Blockers = i18n.PendingAll(d.blockers)
 	return e, nil
 }
 

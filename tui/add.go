@@ -202,10 +202,10 @@ func (f *addForm) content(err error) overlay.FormContent {
 		return c
 	}
 	for _, caution := range f.change.Cautions {
-		c.Lines = append(c.Lines, "! "+look.SayWhole(oneLine(caution)))
+		c.Lines = append(c.Lines, "! "+look.SayWhole(oneLine(caution.String())))
 	}
 	for _, note := range f.change.Notes {
-		c.Lines = append(c.Lines, look.SayWhole(oneLine(note)))
+		c.Lines = append(c.Lines, look.SayWhole(oneLine(note.String())))
 	}
 	return c
 }
@@ -230,10 +230,10 @@ func (f *addForm) preview() {
 func sightsOf(c *edit.Change) []pane.Sight {
 	summary := pane.Sight{Title: "Summary"}
 	for _, caution := range c.Cautions {
-		summary.Cautions = append(summary.Cautions, oneLine(caution))
+		summary.Cautions = append(summary.Cautions, oneLine(caution.String()))
 	}
 	for _, note := range c.Notes {
-		summary.Notes = append(summary.Notes, oneLine(note))
+		summary.Notes = append(summary.Notes, oneLine(note.String()))
 	}
 	var files, folders []pane.Sight
 	for _, file := range c.Files {

@@ -253,7 +253,7 @@ func (lang *language) changes() {
 		items = append(items, overlay.Item{Title: title, Detail: lang.look.Say(kinds[a.Kind]), Do: func() []pane.Intent { lang.edits.change(title, a.Change); return nil }})
 	}
 	if items == nil {
-		lang.message = pane.Tell{Text: pane.First(lang.snap.Packaged(at.File), "there are no refactorings here")}
+		lang.message = pane.Tell{Text: pane.First(lang.snap.Packaged(at.File).String(), "there are no refactorings here")}
 		return
 	}
 	lang.push(overlay.NewChoiceOf("Refactor here", items))
@@ -273,7 +273,7 @@ func (lang *language) format() {
 		return
 	}
 	if why := lang.snap.Packaged(file); why != "" {
-		lang.message = pane.Tell{Text: why, Problem: true}
+		lang.message = pane.Tell{Text: why.String(), Problem: true}
 		return
 	}
 	laid := assist.Of(file).Format(text)

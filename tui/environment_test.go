@@ -191,7 +191,7 @@ func TestFileOfADeployedEnvironment(t *testing.T) {
 func TestDestinationThatIsNotChecked(t *testing.T) {
 	p := sitInLab(t, 80, 24)
 	p.foresees = func(context.Context, string) (live.Preflight, error) {
-		needs := []api.Requirement{{Name: "target", Problem: api.NotChecked}}
+		needs := []api.Requirement{{Name: "target", Problem: "not checked, because its secrets are not read here", Unchecked: true}}
 		d := live.Destination{Lab: "staging", Environment: "staging", Title: "staging: alpha", Needs: needs}
 		return live.Preflight{Destinations: []live.Destination{d}}, nil
 	}

@@ -179,7 +179,7 @@ func (c *crawler) config(dir string) Config {
 		Setup:         func(dir string) setup.Application { return setuptest.New().Application(dir, c.lang) },
 	}
 	for _, s := range samples.All() {
-		cfg.Samples = append(cfg.Samples, Sample{Name: s.Name, Title: s.Title, Open: folder})
+		cfg.Samples = append(cfg.Samples, Sample{Name: s.Name, Title: s.Title.String(), Open: folder})
 	}
 	return cfg
 }

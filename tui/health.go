@@ -37,9 +37,12 @@ func (jb *jobs) healthLines(needs []api.Requirement) []overlay.Line {
 		if !n.Fine() {
 			sign = g.Problem
 		}
-		lines = append(lines, overlay.Line{Key: sign + " " + jb.look.Say(n.Name), Text: pane.First(n.Problem, n.Found)})
+		lines = append(lines, overlay.Line{
+			Key:  sign + " " + jb.look.Say(n.Name.String()),
+			Text: pane.First(n.Problem.String(), n.Found.String()),
+		})
 		if n.Fix != "" {
-			lines = append(lines, overlay.Line{Text: n.Fix, Off: true})
+			lines = append(lines, overlay.Line{Text: n.Fix.String(), Off: true})
 		}
 	}
 	return lines

@@ -243,7 +243,7 @@ func (p *Plain) open(rest string) {
 	at := source.NewLines(doc.Text).Offset(source.Position{Line: from, Column: 1})
 	p.m.texts.openFile(pane.Open{File: name, Span: source.Span{Start: at, End: at}})
 	if doc.ReadOnly != "" {
-		p.say(doc.ReadOnly)
+		p.say(doc.ReadOnly.String())
 	}
 	lines := strings.Split(strings.TrimSuffix(doc.Text, "\n"), "\n")
 	to := min(len(lines), from-1+portion)
@@ -265,7 +265,7 @@ func (p *Plain) line(rest string) {
 		return
 	}
 	if doc.ReadOnly != "" {
-		p.say(doc.ReadOnly)
+		p.say(doc.ReadOnly.String())
 		return
 	}
 	lines := strings.Split(doc.Text, "\n")

@@ -11,6 +11,7 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present"
@@ -116,7 +117,7 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
 				{Lab: "recette", Title: "recette", Off: problem.Error(), Invalid: problem},
-				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: lacks, Fix: "check .roboconf/targets"}}},
+				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: i18n.Pending(lacks), Fix: "check .roboconf/targets"}}},
 			}}, nil
 		},
 	}, &m)

@@ -145,7 +145,7 @@ func (ss *sessions) reopen(ws *workspace.Workspace, files []editor.Opened, then 
 		for _, f := range files {
 			if doc, err := ws.Read(f.File); err == nil {
 				there = append(there, f)
-				texts = append(texts, pane.Show{File: f.File, Text: doc.Text, ReadOnly: doc.ReadOnly})
+				texts = append(texts, pane.Show{File: f.File, Text: doc.Text, ReadOnly: doc.ReadOnly.String()})
 			}
 		}
 		return outcome(func() {

@@ -68,7 +68,7 @@ func (tx *texts) openFile(o pane.Open) {
 				tx.message = pane.Tell{Text: err.Error(), Problem: true}
 				return
 			}
-			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
+			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly.String()})
 		})
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -18,7 +19,7 @@ type Change struct {
 	// Files are sorted by name.
 	Files []File
 	// Notes summarise the change for its user. Cautions say what the user should confirm.
-	Notes, Cautions []string
+	Notes, Cautions []i18n.Text
 
 	dir string
 	// whole are the folders that come or go as a whole: packages.

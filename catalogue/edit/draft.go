@@ -33,7 +33,7 @@ type Draft struct {
 	problems []diag.Problem
 	loaded   *load.Result // nil after a change
 
-	notes, cautions []string
+	notes, cautions []i18n.Text
 }
 
 // Open returns the draft of the application in a folder. It first undoes a change that a killed program left half done.
@@ -80,15 +80,15 @@ func (d *Draft) Model() *load.Result {
 func (d *Draft) graph() *model.Graph { return d.Model().App.Graph }
 
 // note adds a line to the summary, once.
-func (d *Draft) note(format string, args ...any) {
-	if line := fmt.Sprintf(format, args...); !slices.Contains(d.notes, line) {
+func (d *Draft) note(format i18n.Text, args ...any) {
+	if line := i18n.Textf(format, args...); !slices.Contains(d.notes, line) {
 		d.notes = append(d.notes, line)
 	}
 }
 
 // caution adds something that the user must confirm.
-func (d *Draft) caution(format string, args ...any) {
-	d.cautions = append(d.cautions, fmt.Sprintf(format, args...))
+func (d *Draft) caution(format i18n.Text, args ...any) {
+	d.cautions = append(d.cautions, i18n.Textf(format, args...))
 }
 
 func (d *Draft) text(name string) string {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
@@ -104,7 +105,7 @@ func (p project) change(do func(*Draft) error) string {
 			p.Errorf("%s %s", problem.Code, describe([]diag.Problem{problem}))
 		}
 	}
-	return strings.Join(append(c.Notes, c.Cautions...), "\n")
+	return strings.Join(i18n.Strings(append(c.Notes, c.Cautions...)), "\n")
 }
 
 // refuses checks that a change fails with all these texts, and writes nothing.

@@ -95,14 +95,14 @@ func (d *Draft) machineAt(at string) (string, *model.Instance, error) {
 }
 
 // choices returns the end of an error about an unknown name.
-func choices(word string, known []string) string {
+func choices(word string, known []string) i18n.Text {
 	if alike := near.Names(word, known); len(alike) > 0 {
-		return "; did you mean " + strings.Join(alike, " or ") + "?"
+		return i18n.Textf("; did you mean %s?", i18n.Join(" or ", i18n.RawAll(alike)...))
 	}
 	if len(known) == 0 || len(known) > 12 {
 		return ""
 	}
-	return "; choose one of " + strings.Join(known, ", ")
+	return i18n.Textf("; choose one of %s", strings.Join(known, ", "))
 }
 
 // freeName returns a name that no instance below a parent has, nor a block with a count.

@@ -2,7 +2,6 @@ package edit
 
 import (
 	"context"
-	"fmt"
 	"io/fs"
 	"path"
 
@@ -168,11 +167,11 @@ func (d *Draft) origin(name string) string {
 }
 
 // requiredBy names a package other than but that requires one; "" if there is none.
-func (d *Draft) requiredBy(name, but string) string {
+func (d *Draft) requiredBy(name, but string) i18n.Text {
 	for _, p := range d.Model().Packages {
 		for _, need := range p.Requires {
 			if need.Name == name && p.Name != but {
-				return fmt.Sprintf(", which %s requires", d.origin(p.Name))
+				return i18n.Textf(", which %s requires", d.origin(p.Name))
 			}
 		}
 	}

@@ -24,7 +24,7 @@ func TestTargetsSayWhatTheyLack(t *testing.T) {
 	} {
 		one := template.Target{ID: "one", Component: "VM", File: "graph/VM/target.properties", Text: text}
 		needs := platforms().CheckTargets([]template.Target{one}, env)
-		if len(needs) != 1 || needs[0].Fix != cure || needs[0].Fine() != (cure == "") {
+		if len(needs) != 1 || needs[0].Fix.String() != cure || needs[0].Fine() != (cure == "") {
 			t.Errorf("%q: %+v, want the cure %q", text, needs, cure)
 		}
 	}

@@ -17,7 +17,10 @@ import (
 func shop() diagram.Graph {
 	node := func(id, kind string, machine bool, lines ...string) diagram.Node {
 		cut := strings.LastIndexByte(id, '/')
-		return diagram.Node{ID: id, Parent: id[:cut], Name: id[cut+1:], Kind: kind, Machine: machine, Mark: true, Lines: lines, Summary: "1 inside"}
+		return diagram.Node{
+			ID: id, Parent: id[:cut], Name: id[cut+1:], Kind: kind, Machine: machine, Mark: true,
+			Lines: lines, Summary: "1 inside",
+		}
 	}
 	return diagram.Graph{
 		Nodes: []diagram.Node{
@@ -42,7 +45,11 @@ func shop() diagram.Graph {
 // hostile returns a graph with the same name in all fields, to test escaping.
 func hostile(name string) diagram.Graph {
 	return diagram.Graph{
-		Nodes: []diagram.Node{{ID: "/a" + name, Name: name, Kind: name, Lines: []string{name}}, {ID: "/b", Name: name, Parent: "/a" + name, Summary: name}, {ID: name, Name: name}},
+		Nodes: []diagram.Node{
+			{ID: "/a" + name, Name: name, Kind: name, Lines: []string{name}},
+			{ID: "/b", Name: name, Parent: "/a" + name, Summary: name},
+			{ID: name, Name: name},
+		},
 		Edges: []diagram.Edge{{From: "/b", To: name, Label: name}, {From: "/b", To: "/a" + name, Label: name}},
 	}
 }

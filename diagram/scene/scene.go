@@ -61,7 +61,10 @@ func Types(types *model.Graph) diagram.Graph {
 		}
 	}
 	for _, c := range types.Components() {
-		n := diagram.Node{ID: c.Name, Parent: parents[c.Name], Name: c.Name, Kind: types.Installer(c), Machine: types.IsMachine(c), Summary: inside(below[c.Name])}
+		n := diagram.Node{
+			ID: c.Name, Parent: parents[c.Name], Name: c.Name, Kind: types.Installer(c),
+			Machine: types.IsMachine(c), Summary: inside(below[c.Name]),
+		}
 		n.Lines = append(kinds(types, c, parents[c.Name]), append(needs(types, c), gives(c.Name, types.Exports(c))...)...)
 		g.Nodes = append(g.Nodes, n)
 	}

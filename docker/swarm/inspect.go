@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/url"
 	"slices"
@@ -26,7 +25,7 @@ func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
 	at := slices.IndexFunc(tasks, isRunning)
 	if err == nil && at < 0 {
 		m := s.explain(ctx, stateOf(service, tasks), service)
-		err = idleError(cmp.Or(m.Activity, m.Reason))
+		err = idleError{cmp.Or(m.Waiting, i18n.Raw(m.Reason))}
 	}
 	if err != nil {
 		return swarm.Task{}, swarm.Node{}, err
@@ -36,9 +35,10 @@ func (s session) running(ctx context.Context) (swarm.Task, swarm.Node, error) {
 }
 
 // idleError says why a service has no running task.
-type idleError string
+type idleError struct{ reason i18n.Text }
 
-func (e idleError) Error() string { return string(e) }
+func (e idleError) Error() string    { return e.reason.String() }
+func (e idleError) Words() i18n.Text { return e.reason }
 
 // addressOf returns the address of a node. The status of a manager node may have 0.0.0.0.
 func addressOf(n swarm.Node) string {
@@ -53,13 +53,13 @@ func (h *Handler) Facts(ctx context.Context, spec target.Spec) (facts cluster.Fa
 	err = h.call(ctx, "inspect the machine", spec, func(ctx context.Context, s session) error {
 		task, n, err := s.running(ctx)
 		if idle, is := errors.AsType[idleError](err); is {
-			facts.Kind = fmt.Sprintf("service %s (%s)", s.name(), idle)
+			facts.Kind = i18n.Textf("service %s (%s)", s.name(), idle)
 			return nil
 		} else if err != nil {
 			return err
 		}
 		facts = cluster.Facts{
-			Kind: "service " + s.name() + " on " + n.Description.Hostname, Image: containerOf(task.Spec).Image,
+			Kind: i18n.Textf("service %s on %s", s.name(), n.Description.Hostname), Image: containerOf(task.Spec).Image,
 			Memory: valueOf(valueOf(task.Spec.Resources).Limits).MemoryBytes, Node: n.Description.Hostname,
 		}
 		for _, p := range slices.Compact(slices.SortedFunc(

@@ -9,6 +9,7 @@ import (
 	"github.com/moby/moby/api/types/swarm"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -84,7 +85,7 @@ func (h *Handler) Leftovers(
 // Remove implements target.Cleaner. What a service uses again stays.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	spec := target.Spec{Properties: properties}
-	return h.call(ctx, "remove the "+l.Kind+" "+l.ID, spec, func(ctx context.Context, s session) error {
+	return h.call(ctx, i18n.Textf("remove the %s %s", l.Kind, l.ID), spec, func(ctx context.Context, s session) error {
 		all, err := s.leftovers(ctx)
 		for _, now := range all {
 			if now.Kind == l.Kind && now.ID == l.ID && now.Key == l.Key {

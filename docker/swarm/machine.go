@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/containerd/errdefs"
@@ -14,6 +13,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -144,12 +144,12 @@ func stateOf(service swarm.Service, tasks []swarm.Task) target.Machine {
 			m.Address = attached[0].Addresses[0].Addr().String()
 		}
 	default:
-		m.Activity = "waiting for its task"
+		m.Waiting = "waiting for its task"
 		for _, t := range tasks[:min(len(tasks), 2)] { // a task that failed has a successor at once
 			m.Reason = cmp.Or(m.Reason, t.Status.Err)
 		}
 		if m.Reason != "" {
-			m.Activity += ": " + m.Reason
+			m.Waiting = i18n.Textf("%s: %s", m.Waiting, m.Reason)
 		}
 	}
 	return m
@@ -181,7 +181,7 @@ func (s session) explain(ctx context.Context, m target.Machine, service swarm.Se
 	found, err := s.api.NodeInspect(ctx, id, client.NodeInspectOptions{})
 	if state := unavailability(found.Node); err == nil && state != "" {
 		m.Reason = fmt.Sprintf("its volumes are on the node %s, which is %s", found.Node.Description.Hostname, state)
-		m.Activity = "waiting for its task: " + m.Reason
+		m.Waiting = i18n.Textf("waiting for its task: %s", m.Reason)
 	}
 	return m
 }
@@ -217,7 +217,7 @@ func (h *Handler) Advance(ctx context.Context, spec target.Spec, seen target.Mac
 	case seen.Phase == target.Running && len(targetkeys.VolumesOf(spec.Properties)) > 0:
 		err := h.call(ctx, "record the volumes of", spec, markUsed)
 		return err == nil, 0, err
-	case seen.Phase == target.Creating && strings.HasPrefix(seen.Activity, awaitsAgent): // it may have been removed
+	case seen.Phase == target.Creating && seen.Hindered: // its installer may have been removed
 		return false, pollPause, h.call(ctx, "install the agent of", spec, restoreInstaller)
 	case seen.Phase == target.Running, seen.Reason != "": // a problem may last, so polls slow down
 		return seen.Phase == target.Running, 0, nil
@@ -234,7 +234,7 @@ func (h *Handler) Evict(ctx context.Context, spec target.Spec) error {
 
 // update changes the service of a machine.
 func (h *Handler) update(
-	ctx context.Context, op string, spec target.Spec, change func(settings, *swarm.ServiceSpec),
+	ctx context.Context, op i18n.Text, spec target.Spec, change func(settings, *swarm.ServiceSpec),
 ) error {
 	return h.call(ctx, op, spec, func(ctx context.Context, s session) error {
 		service, err := s.service(ctx)

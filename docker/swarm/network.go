@@ -3,7 +3,6 @@ package swarm
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/moby/moby/api/types/swarm"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
@@ -67,7 +67,7 @@ func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int,
 	}
 	bits := int(cmp.Or(s.node.Cluster.SubnetSize, 24))
 	if own.ID == "" {
-		r.Notes = append(r.Notes, "the swarm gets the overlay network "+s.networkName())
+		r.Notes = append(r.Notes, i18n.Textf("the swarm gets the overlay network %s", s.networkName()))
 	}
 	if len(own.IPAM.Config) > 0 {
 		bits = own.IPAM.Config[0].Subnet.Bits()
@@ -81,14 +81,14 @@ func (s session) reviewNetwork(ctx context.Context, inv inventory, machines int,
 		for _, n := range others.Items {
 			if slices.ContainsFunc(n.IPAM.Config, func(c network.IPAMConfig) bool { return c.Subnet.Overlaps(s.subnet) }) {
 				r.Blockers = append(r.Blockers,
-					fmt.Sprintf("%s overlaps with the network %s; change %s", s.subnet, n.Name, keySubnet))
+					i18n.Textf("%s overlaps with the network %s; change %s", s.subnet, n.Name, keySubnet))
 			}
 		}
 	}
 	// The first and the last address and the gateway are taken, and one for each node with a task.
 	machines += attachedTo(inv.services, own.ID)
 	if room := 1<<max(32-bits, 0) - 3 - min(len(inv.nodes), machines); machines > room {
-		r.Blockers = append(r.Blockers, fmt.Sprintf("the overlay network has addresses for %d machines, not %d; "+
+		r.Blockers = append(r.Blockers, i18n.Textf("the overlay network has addresses for %d machines, not %d; "+
 			"set a larger %s, which takes effect after destroy", max(room, 0), machines, keySubnet))
 	}
 	return nil

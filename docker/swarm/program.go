@@ -181,21 +181,19 @@ func restoreInstaller(ctx context.Context, s session) error {
 	return s.ensureInstaller(ctx)
 }
 
-// awaitsAgent begins the activity of a machine whose installer is not done.
-const awaitsAgent = "waiting for the agent from the service "
-
 // explainAgent words the error of a task that has started before its installer had the agent.
 func (s session) explainAgent(ctx context.Context, m target.Machine, installer string) target.Machine {
 	if m.Phase != target.Creating || installer == "" || !strings.Contains(m.Reason, cluster.AgentFolder+"/") ||
 		!strings.Contains(m.Reason, "no such file") {
 		return m
 	}
-	m.Reason, m.Activity = "", awaitsAgent+installer
+	m.Reason, m.Hindered = "", true
+	m.Waiting = i18n.Textf("waiting for the agent from the service %s", installer)
 	tasks, _ := s.tasks(ctx, client.Filters{}.Add("service", installer)) // the state is known without them
 	for _, t := range tasks[:min(len(tasks), 2)] {
 		if t.Status.Err != "" {
 			m.Reason = t.Status.Err
-			m.Activity += ": " + m.Reason
+			m.Waiting = i18n.Textf("%s: %s", m.Waiting, m.Reason)
 			break
 		}
 	}

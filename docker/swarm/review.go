@@ -3,7 +3,6 @@ package swarm
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -71,7 +70,7 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	choices, images := map[target.Key]int{}, map[string]bool{}
 	for _, s := range machines {
 		choices[s.spec.Key] = inv.choices(s.settings)
-		r.Notes = append(r.Notes, s.spec.Key.Scope+" becomes the service "+s.name()+", with a secret of that name")
+		r.Notes = append(r.Notes, i18n.Textf("%s becomes the service %s, with a secret of that name", s.spec.Key.Scope, s.name()))
 		r.Notes = append(r.Notes, s.portNotes()...)
 		if use := s.Image + " " + strings.Join(s.constraints, ","); !images[use] {
 			images[use] = true
@@ -81,7 +80,7 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 			images[s.installerName()] = true
 			installer := s
 			installer.Image, installer.Program = s.Program.Installer.Image, nil
-			r.Notes = append(r.Notes, "a global service of the image "+installer.Image+" brings the agent to the nodes")
+			r.Notes = append(r.Notes, i18n.Textf("a global service of the image %s brings the agent to the nodes", installer.Image))
 			installer.reviewImage(ctx, inv, r)
 		}
 	}
@@ -92,13 +91,13 @@ func reviewMachines(ctx context.Context, inv inventory, machines []session, r *c
 	for _, s := range machines {
 		notes, err := s.reviewPlace(ctx, inv)
 		if r.Notes = append(r.Notes, notes...); err != nil {
-			r.Blockers = append(r.Blockers, s.spec.Key.Scope+": "+reason(err))
+			r.Blockers = append(r.Blockers, i18n.Textf("%s: %s", s.spec.Key.Scope, reason(err)))
 		}
 	}
 }
 
 // reviewPlace checks the name of a machine, that a node can run it, and its volumes.
-func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []string, err error) {
+func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.Text, err error) {
 	for _, service := range inv.services {
 		switch {
 		case service.Spec.Name != s.name():
@@ -120,29 +119,29 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []string
 	if !certain { // machines are created in any order
 		where = "probably " + where
 	}
-	notes = append(notes, fmt.Sprintf("warning: %s stays on the node of its volumes, %s, and waits while that is "+
+	notes = append(notes, i18n.Textf("warning: %s stays on the node of its volumes, %s, and waits while that is "+
 		"drained or down", s.spec.Key.Scope, where))
 	unchecked, err := s.checkVolumes(ctx, inv, n.Node)
 	for _, name := range unchecked {
-		notes = append(notes, fmt.Sprintf("warning: the swarm does not list the volumes of %s; if %s was removed "+
+		notes = append(notes, i18n.Textf("warning: the swarm does not list the volumes of %s; if %s was removed "+
 			"there, it starts empty; with %s this is checked", n.name(), name, nodeKey(n.Node)))
 	}
 	return notes, err
 }
 
 // portNotes says who reaches the ports of a machine.
-func (s settings) portNotes() (notes []string) {
+func (s settings) portNotes() (notes []i18n.Text) {
 	for _, p := range s.Ports {
-		port := fmt.Sprintf("the port %d of %s", p.Machine, s.spec.Key.Scope)
+		port := i18n.Textf("the port %d of %s", p.Machine, s.spec.Key.Scope)
 		switch {
 		case isRestricted(p):
-			port = fmt.Sprintf("warning: %s is not published, because a swarm cannot limit it to %s", port, p.Address)
+			port = i18n.Textf("warning: %s is not published, because a swarm cannot limit it to %s", port, p.Address)
 		case !s.publishes:
-			port += " is not published; " + keyPublish + " = " + publishHost + " opens it on its node"
+			port = i18n.Textf("%s is not published; %s = %s opens it on its node", port, keyPublish, publishHost)
 		case p.Host == 0:
-			port += " is open to every address, as a free port of its node"
+			port = i18n.Textf("%s is open to every address, as a free port of its node", port)
 		default:
-			port += fmt.Sprintf(" is open to every address, as the port %d of its node", p.Host)
+			port = i18n.Textf("%s is open to every address, as the port %d of its node", port, p.Host)
 		}
 		notes = append(notes, port)
 	}
@@ -163,8 +162,8 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 	}
 	cause, certain := pullProblem(err)
 	if s.Program != nil && s.Program.Built { // it is pushed after the plan, which must not change by that
-		if cause == denied && s.registryAuth() == "" {
-			r.Blockers = append(r.Blockers, fmt.Sprintf("the image %s cannot be pulled (%s)", s.Image, cause))
+		if isDenied(err) && s.registryAuth() == "" {
+			r.Blockers = append(r.Blockers, i18n.Textf("the image %s cannot be pulled (%s)", s.Image, cause))
 		}
 		return
 	}
@@ -179,11 +178,11 @@ func (s session) reviewImage(ctx context.Context, inv inventory, r *cluster.Revi
 			unknown = append(unknown, n.name())
 		}
 	}
-	const text = "the image %s cannot be pulled (%s), and %s missing on %s; push it to a registry, or load it there"
+	const pull, fix = "the image %s cannot be pulled (%s), and ", "; push it to a registry, or load it there"
 	if certain && lacking != nil {
-		r.Blockers = append(r.Blockers, fmt.Sprintf(text, s.Image, cause, "is", strings.Join(lacking, ", ")))
+		r.Blockers = append(r.Blockers, i18n.Textf(pull+"is missing on %s"+fix, s.Image, cause, strings.Join(lacking, ", ")))
 	} else if doubtful := strings.Join(append(lacking, unknown...), ", "); doubtful != "" {
-		r.Notes = append(r.Notes, fmt.Sprintf("warning: "+text, s.Image, cause, "may be", doubtful))
+		r.Notes = append(r.Notes, i18n.Textf("warning: "+pull+"may be missing on %s"+fix, s.Image, cause, doubtful))
 	}
 }
 
@@ -198,13 +197,16 @@ func (s session) findImage(ctx context.Context, n *node) error {
 	return err
 }
 
-const denied = "the registry denies access; see " + keyRegistry
+func isDenied(err error) bool {
+	text := err.Error()
+	return errdefs.IsUnauthorized(err) || strings.Contains(text, "denied") || strings.Contains(text, "auth credentials")
+}
 
 // pullProblem describes the error of a registry in words that do not change between two plans, as its text may.
-func pullProblem(err error) (cause string, certain bool) {
+func pullProblem(err error) (cause i18n.Text, certain bool) {
 	switch text := err.Error(); {
-	case errdefs.IsUnauthorized(err), strings.Contains(text, "denied"), strings.Contains(text, "auth credentials"):
-		return denied, true
+	case isDenied(err):
+		return "the registry denies access; see " + keyRegistry, true
 	case errdefs.IsNotFound(err), strings.Contains(text, "manifest unknown"):
 		return "the registry does not have it", true
 	case errdefs.IsInvalidArgument(err):

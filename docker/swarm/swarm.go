@@ -120,7 +120,7 @@ type session struct {
 const callTimeout = time.Minute
 
 // call runs an operation, and classifies its error.
-func (h *Handler) call(ctx context.Context, op string, s target.Spec, do func(context.Context, session) error) error {
+func (h *Handler) call(ctx context.Context, op i18n.Text, s target.Spec, do func(context.Context, session) error) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	with, _ := read(s) // a wrong property must not prevent a removal
@@ -134,7 +134,7 @@ func (h *Handler) call(ctx context.Context, op string, s target.Spec, do func(co
 }
 
 // refuse returns an error that failure completes.
-func refuse(class target.Class, format string, args ...any) error {
+func refuse(class target.Class, format i18n.Text, args ...any) error {
 	return &target.Error{Class: class, Err: i18n.Errorf(format, args...)}
 }
 
@@ -144,7 +144,7 @@ var raced = regexp.MustCompile(`is in use by|secrets? not found|network \S+ not 
 var rpcPrefix = regexp.MustCompile(`rpc error: code = \w+ desc = `)
 
 // failure returns an error with its operation and its class; nil stays nil.
-func failure(op string, s target.Spec, err error) error {
+func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -152,13 +152,13 @@ func failure(op string, s target.Spec, err error) error {
 	if !classified {
 		e = docker.Classify(op, s, err)
 		if text := e.Err.Error(); rpcPrefix.MatchString(text) {
-			e.Err = i18n.Errorf(rpcPrefix.ReplaceAllString(text, ""))
+			e.Err = errors.New(rpcPrefix.ReplaceAllString(text, ""))
 		}
 		if raced.MatchString(err.Error()) {
 			e.Class, e.Retry = target.Conflict, true
 		}
 	}
-	e.Op, e.Target, e.Scope = op, Name, s.Key.Scope
+	e.Op, e.Target, e.Scope = i18n.Key(op), Name, s.Key.Scope
 	return e
 }
 
@@ -173,12 +173,12 @@ func ignoreMissing(err error) error {
 func withLabel(label string) client.Filters { return client.Filters{}.Add("label", label) }
 
 // Place implements cluster.Engine.
-func (h *Handler) Place(properties map[string]string) string {
+func (h *Handler) Place(properties map[string]string) i18n.Text {
 	with, _ := read(target.Spec{Properties: properties}) // Check reports errors
 	if with.endpoint == "" {
 		return "the swarm of the current Docker context"
 	}
-	return "the swarm at " + with.endpoint
+	return i18n.Textf("the swarm at %s", with.endpoint)
 }
 
 // Probe implements target.Handler. It reads each kind of object, because a proxy or a plugin may forbid some.

@@ -75,7 +75,7 @@ func TestAServiceWithoutARunningTaskIsCreating(t *testing.T) {
 		"No such image":        {task("ready", "preparing", ""), task("shutdown", "rejected", "No such image")},
 		"no suitable node":     {task("running", "pending", "no suitable node"), task("shutdown", "running", "")},
 	} {
-		if m := stateOf(service, tasks); m.Phase != target.Creating || !strings.Contains(m.Activity, want) {
+		if m := stateOf(service, tasks); m.Phase != target.Creating || !strings.Contains(m.Waiting.String(), want) {
 			t.Errorf("%+v, want %q", m, want)
 		}
 	}

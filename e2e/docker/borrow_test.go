@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -84,8 +85,8 @@ func TestNothingIsInstalledWhereProgramsAreBorrowed(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	installed := false
-	_, err = e.Prepare(ctx, more, func(text string) {
-		if strings.HasPrefix(text, "saving ") {
+	_, err = e.Prepare(ctx, more, func(text i18n.Text) {
+		if strings.HasPrefix(text.String(), "saving ") {
 			installed = true
 			cancel()
 		}

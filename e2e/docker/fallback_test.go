@@ -20,7 +20,7 @@ func TestTheFallbackOfEachLanguageInstallsAPackage(t *testing.T) {
 		t.Run(image, func(t *testing.T) {
 			_, notes, err := newDockerfileProject(t, "fallback").generated("# fallback: " + c.packages + "\nFROM 127.0.0.1:1/" + image +
 				"\nRUN useradd -m app\nUSER app\nWORKDIR /home/app\nRUN " + c.command + "\n")
-			if err != nil || len(notes) != 1 || !strings.Contains(notes[0], "Debian 12 with "+c.has) {
+			if err != nil || len(notes) != 1 || !strings.Contains(notes[0].String(), "Debian 12 with "+c.has) {
 				t.Errorf("the notes are %q; %v", notes, err)
 			}
 		})

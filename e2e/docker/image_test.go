@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
@@ -30,7 +31,7 @@ func TestABaseImageOfThisHost(t *testing.T) {
 	e := connect(t)
 	e2e.Debian.Require(t)
 	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-base:%d", os.Getpid()), Packages: []string{"bash", "mawk"}}
-	tag, err := e.Prepare(t.Context(), i, func(text string) { t.Log(text) })
+	tag, err := e.Prepare(t.Context(), i, func(text i18n.Text) { t.Log(text) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,9 +65,9 @@ func TestPackagesAreInstalledOnce(t *testing.T) {
 	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-machine:%d", os.Getpid()), Packages: []string{"jq"}, On: hostImage(t, one)}
 	forget(t, one, i.Tag)
 	var made atomic.Int32
-	progress := func(text string) {
+	progress := func(text i18n.Text) {
 		t.Log(text)
-		if text == "saving "+i.Tag { // later messages of this step also have sizes
+		if text.String() == "saving "+i.Tag { // later messages of this step also have sizes
 			made.Add(1)
 		}
 	}
@@ -117,7 +118,7 @@ func TestACancelledInstallationLeavesNothing(t *testing.T) {
 	i := docker.Image{Tag: fmt.Sprintf("roboconf/test-cancelled:%d", os.Getpid()), Packages: []string{"jq"}, On: hostImage(t, e)}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	if _, err := e.Prepare(ctx, i, func(string) { cancel() }); !errors.Is(err, context.Canceled) {
+	if _, err := e.Prepare(ctx, i, func(i18n.Text) { cancel() }); !errors.Is(err, context.Canceled) {
 		t.Errorf("%v", err)
 	}
 	left(t, e, i.Tag)
@@ -135,8 +136,8 @@ func TestAWorkshopThatNobodyStartsIsTakenAway(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var progress []string
-	_, err := e.Prepare(ctx, i, func(text string) {
-		if progress = append(progress, text); strings.HasPrefix(text, "saving ") {
+	_, err := e.Prepare(ctx, i, func(text i18n.Text) {
+		if progress = append(progress, text.String()); strings.HasPrefix(text.String(), "saving ") {
 			cancel() // the installation has run in a container with that name
 		}
 	})
@@ -151,7 +152,7 @@ func TestAWorkshopThatNobodyStartsIsTakenAway(t *testing.T) {
 	}
 	ctx, cancel = context.WithCancel(t.Context())
 	defer cancel()
-	_, err = e.Prepare(ctx, i, func(string) { time.AfterFunc(10*e.StartLimit, cancel) })
+	_, err = e.Prepare(ctx, i, func(i18n.Text) { time.AfterFunc(10*e.StartLimit, cancel) })
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("one in which somebody works: %v", err)
 	}
@@ -174,7 +175,7 @@ func TestAnIncompleteImageIsReplaced(t *testing.T) {
 	}
 	i := docker.Image{Tag: on.Tag + "-more", Packages: []string{"sed"}, On: &on}
 	forget(t, e, i.Tag)
-	if _, err := e.Prepare(t.Context(), i, func(text string) { t.Log(text) }); err != nil {
+	if _, err := e.Prepare(t.Context(), i, func(text i18n.Text) { t.Log(text) }); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(e.Check(t.Context(), on.Tag), e.Check(t.Context(), i.Tag)); err != nil {
@@ -193,8 +194,8 @@ func TestAnIncompleteImageIsNotKept(t *testing.T) {
 	forget(t, e, i.Tag)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	_, err := e.Prepare(ctx, i, func(text string) {
-		if strings.HasSuffix(text, "packages of this host") {
+	_, err := e.Prepare(ctx, i, func(text i18n.Text) {
+		if strings.HasSuffix(text.String(), "packages of this host") {
 			cancel() // the installation was refused, and the next way begins
 		}
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
@@ -27,7 +28,7 @@ import (
 )
 
 // generated builds the project as init describes one, and returns the id of its image with the notes for the plan.
-func (p dockerfileProject) generated(instructions string, env ...string) (id string, notes []string, err error) {
+func (p dockerfileProject) generated(instructions string, env ...string) (id string, notes []i18n.Text, err error) {
 	for name, text := range map[string]string{
 		"Dockerfile": instructions,
 		"graph/web/recipe.properties": "build = .\nbuild.dockerfile = roboconf/Dockerfile\nbuild.files = git\n" +
@@ -42,7 +43,7 @@ func (p dockerfileProject) generated(instructions string, env ...string) (id str
 	q := build.Request{
 		Project: p.dir, Source: filepath.Join(p.dir, "roboconf"), Cache: p.t.TempDir(), Mirrors: mirrors.ThisHost(),
 		Shell: func(string) (string, bool) { return "", false }, Allow: func([]trust.Use) error { return nil },
-		Progress: func(text string) { p.t.Log(text) },
+		Progress: func(text i18n.Text) { p.t.Log(text) },
 	}
 	q.Mirrors.Env = append(q.Mirrors.Env, env...)
 	if q.Template, err = template.Read(q.Source); err != nil {
@@ -53,7 +54,7 @@ func (p dockerfileProject) generated(instructions string, env ...string) (id str
 	p.t.Cleanup(func() { // a failed build has no image
 		_, _ = p.builder.Client().ImageRemove(context.Background(), made[model.DockerImage], client.ImageRemoveOptions{PruneChildren: true})
 	})
-	return made[model.DockerImageID], lock.Notes, err
+	return made[model.DockerImageID], i18n.PendingAll(lock.Notes), err
 }
 
 func TestMirrorsApplyAndStayInNoImage(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
@@ -23,7 +24,7 @@ func TestRabbitMQInAContainer(t *testing.T) {
 	e2e.RabbitMQ.Require(t)
 	o := docker.RabbitOptions{
 		Deployment: fmt.Sprintf("test-%d", os.Getpid()), User: "someone", Password: "a-secret",
-		Progress: func(text string) { t.Log(text) },
+		Progress: func(text i18n.Text) { t.Log(text) },
 	}
 	began := time.Now()
 	r, err := e.RunRabbit(t.Context(), o)

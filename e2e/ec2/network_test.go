@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -46,8 +47,8 @@ func TestReview(t *testing.T) {
 		fits := func(line, want string) bool { return strings.Contains(line, strings.TrimPrefix(want, "!")) }
 		blocked := len(c.want) > 0 && c.want[0][0] == '!'
 		own := strings.Contains(c.keys, "ssh") && !strings.Contains(c.keys, "group")
-		if err != nil || !slices.EqualFunc(slices.Concat(r.Blockers, r.Warnings), c.want, fits) ||
-			blocked != (r.Blockers != nil) || r.OwnFirewall != own || own != (r.Creates != nil) {
+		if err != nil || !slices.EqualFunc(i18n.Strings(slices.Concat(r.Refusals, r.Cautions)), c.want, fits) ||
+			blocked != (r.Refusals != nil) || r.OwnFirewall != own || own != (r.Created != nil) {
 			t.Errorf("%s: %+v, %v", c.keys, r, err)
 		}
 	}
@@ -89,7 +90,7 @@ func TestWithoutADefaultNetwork(t *testing.T) {
 	for _, connect := range []string{"join", "ssh"} {
 		s := spec("/vm", a.with("connect", connect))
 		wants(t, h.Probe(t.Context(), s.Properties), target.NotFound, "or run: aws ec2 create-default-vpc")
-		if r, err := h.Review(t.Context(), s); err != nil || len(r.Blockers) != 1 {
+		if r, err := h.Review(t.Context(), s); err != nil || len(r.Refusals) != 1 {
 			t.Errorf("%s: %+v, %v", connect, r, err)
 		}
 	}

@@ -97,10 +97,10 @@ func (p emptyProject) plans(t *testing.T) {
 	wantText(t, fmt.Sprint(h.Review(ctx, p.spec("/vm"))), "a router to public security groups] true true [] []} <nil>")
 
 	review, err := h.Review(ctx, p.spec("/vm", "openstack.security-group", "default"))
-	if err != nil || len(review.Warnings) > 0 {
+	if err != nil || len(review.Cautions) > 0 {
 		t.Errorf("the default group: %+v, %v", review, err)
 	}
-	wantText(t, review.Blockers, "--protocol tcp --dst-port 22 --remote-ip 192.0.2.0/24")
+	wantText(t, review.Refusals, "--protocol tcp --dst-port 22 --remote-ip 192.0.2.0/24")
 }
 
 func (p emptyProject) converge(t *testing.T, s target.Spec, goal target.Goal) target.Machine {

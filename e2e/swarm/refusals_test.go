@@ -20,6 +20,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e/clustertest"
 	"github.com/roboconf/workbench/e2e/clustertest/story"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
@@ -115,7 +116,7 @@ func converge(t *testing.T, s target.Spec, goal target.Goal) {
 func blocked(t *testing.T, s target.Spec, want string) {
 	t.Helper()
 	r, err := newHandler(t).Review(t.Context(), []target.Spec{s})
-	if got := strings.Join(r.Blockers, "\n"); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+	if got := strings.Join(i18n.Strings(r.Blockers), "\n"); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
 		t.Fatalf("the review is %+v, %v; want the blocker %q", r, err, want)
 	}
 }

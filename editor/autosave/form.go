@@ -66,7 +66,8 @@ var errDamaged = i18n.Errorf("it is not a recovery copy, or it is damaged; copy 
 func decode(s string) (Draft, error) {
 	if rest, ours := strings.CutPrefix(s, family); ours {
 		if number, _, _ := strings.Cut(rest, "\n"); number != version && strings.Trim(number, "0123456789") == "" && number != "" {
-			return Draft{}, i18n.Errorf("its format is %s, this version reads %s: use a newer roboconf, or copy the text by hand", number, version)
+			return Draft{}, i18n.Errorf("its format is %s, this version reads %s: use a newer roboconf, or copy "+
+				"the text by hand", number, version)
 		}
 	}
 	rest, ours := strings.CutPrefix(s, sign)

@@ -233,7 +233,7 @@ func replace(file, text string) error {
 
 // Outdated returns why a model that init wrote no longer matches its project; "" if it does, and for other
 // models.
-func Outdated(ctx context.Context, model string, env lookup) string {
+func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
 	b, err := readBaseline(model)
 	root := workspace.RootOf(model)
 	generated := b.Files["Dockerfile"] != nil
@@ -243,11 +243,12 @@ func Outdated(ctx context.Context, model string, env lookup) string {
 	app, err := b.convert(ctx, root, env)
 	switch {
 	case err != nil:
-		return fmt.Sprintf("the files of the project changed, and cannot be converted now (%v)", err)
+		return i18n.Textf("the files of the project changed, and cannot be converted now (%v)", err)
 	case maps.Equal(textsOf(app), b.texts()):
 		return ""
 	case app.Language != "": // its code counts too
-		return "the model no longer matches the files of the project, in " + strings.Join(merge.Changed(b.texts(), textsOf(app)), ", ")
+		return i18n.Textf("the model no longer matches the files of the project, in %s",
+			strings.Join(merge.Changed(b.texts(), textsOf(app)), ", "))
 	}
-	return "the model no longer matches " + strings.Join(app.Sources, " and ")
+	return i18n.Textf("the model no longer matches %s", i18n.Join(" and ", i18n.RawAll(app.Sources)...))
 }

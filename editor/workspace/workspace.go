@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -233,7 +232,7 @@ const shown = 256 << 10
 // Doc is the text of a file for an editor.
 type Doc struct {
 	Text     string
-	ReadOnly string // a sentence that says why it cannot be changed; "" if it can
+	ReadOnly i18n.Text // a sentence that says why it cannot be changed; "" if it can
 }
 
 // Read returns the text of any file of the folder, including unsaved text. Of a file that is too long, it returns the
@@ -258,12 +257,12 @@ func (w *Workspace) Read(file string) (Doc, error) {
 }
 
 // Packaged returns a sentence that says why a file of a package is read-only; "" for any other file.
-func (s *Snapshot) Packaged(file string) string {
+func (s *Snapshot) Packaged(file string) i18n.Text {
 	if s == nil || s.Result == nil {
 		return ""
 	}
 	if p := s.Result.PackageOf(file); p != nil {
-		return "The package " + p.Name + " is read-only. Set variables in your instances, or extend its components."
+		return i18n.Textf("The package %s is read-only. Set variables in your instances, or extend its components.", p.Name)
 	}
 	return ""
 }
@@ -294,9 +293,11 @@ func (w *Workspace) beginning(file string, size int64) (Doc, error) {
 	if err != nil {
 		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
 	}
-	doc := document(textfile.Decode(data[:bytes.LastIndexByte(data, '\n')+1]))
-	if doc.ReadOnly != notText {
-		doc.ReadOnly = fmt.Sprintf("Only the beginning is shown, and it cannot be changed here: the file has %d MiB, the editor takes up to %d.", size>>20, largest>>20)
+	text, form := textfile.Decode(data[:bytes.LastIndexByte(data, '\n')+1])
+	doc := document(text, form)
+	if form.Encoding != textfile.Binary {
+		doc.ReadOnly = i18n.Textf("Only the beginning is shown, and it cannot be changed here: the file has %d "+
+			"MiB, the editor takes up to %d.", size>>20, largest>>20)
 	}
 	return doc, nil
 }

@@ -330,7 +330,8 @@ func TestRead(t *testing.T) {
 		{"big.log", strings.Repeat("0123456789abcde\n", shown/16), "4 MiB"},
 	} {
 		doc, err := w.Read(c.file)
-		if err != nil || doc.Text != c.text || !strings.Contains(doc.ReadOnly, c.readOnly) || (doc.ReadOnly == "") != (c.readOnly == "") {
+		if err != nil || doc.Text != c.text || !strings.Contains(doc.ReadOnly.String(), c.readOnly) ||
+			(doc.ReadOnly == "") != (c.readOnly == "") {
 			t.Errorf("%s: %v, %d bytes, %q", c.file, err, len(doc.Text), doc.ReadOnly)
 		}
 	}

@@ -74,8 +74,13 @@ func Raw(s string) Text {
 }
 
 // Key returns a constant for a field that has to be a string, such as one of a released type. It gets a translation
-// like any text.
-func Key(constant Text) string { return string(constant) }
+// like any text. A text with arguments is finished in English.
+func Key(constant Text) string {
+	if form, _, _ := constant.unpack(); form != 0 {
+		return constant.String()
+	}
+	return string(constant)
+}
 
 // FromKey is the inverse of Key. Any other string stays as it is in all languages.
 func FromKey(key string) Text { return Text(key) }

@@ -60,7 +60,8 @@ var ErrNone = i18n.Errorf("there is no such secret")
 func check(name string) error {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 	if name == "" || len(name) > 64 || name[0] == '.' || strings.Trim(name, letters) != "" {
-		return i18n.Errorf("%q is not a valid name for a secret: use up to 64 letters, digits, dots, dashes or underscores, without a dot at the beginning", name)
+		return i18n.Errorf("%q is not a valid name for a secret: use up to 64 letters, digits, dots, dashes or "+
+			"underscores, without a dot at the beginning", name)
 	}
 	return nil
 }
@@ -104,7 +105,8 @@ func (s Store) Value(name string) (string, error) {
 	if headed { // earlier versions wrote no header
 		number, rest, _ := bytes.Cut(sealed, []byte("\n"))
 		if string(number) != version {
-			return "", i18n.Errorf("read the secret %s: its format is %q, this version reads %s: use a newer roboconf, or set it again", name, number, version)
+			return "", i18n.Errorf("read the secret %s: its format is %q, this version reads %s: use a newer "+
+				"roboconf, or set it again", name, number, version)
 		}
 		sealed = rest
 	}

@@ -24,15 +24,17 @@ import (
 
 // Use is a line of a model that uses the user's host during a deployment.
 type Use struct {
-	What  string `json:"what"`  // description, such as "run on this host: date"
-	Line  string `json:"line"`  // the property: "key = value"
-	Where string `json:"where"` // the file or the instance with the line
+	What  i18n.Text `json:"what"`  // description, such as "run on this host: date"
+	Line  string    `json:"line"`  // the property: "key = value"
+	Where string    `json:"where"` // the file or the instance with the line
 }
 
-// String returns the use as a plan shows it. Invisible characters are escaped, so that no part of a command can be
-// hidden.
-func (u Use) String() string {
-	return visible("! " + u.What + "  " + u.Key() + ", " + u.Where)
+// String returns the use as a plan shows it.
+func (u Use) String() string { return "! " + u.Words().String() }
+
+// Words describes the use and its place. Invisible characters are escaped, so that no part of a command can be hidden.
+func (u Use) Words() i18n.Text {
+	return i18n.Textf("%s  %s, %s", u.What, u.Key(), u.Where).MapRaw(visible)
 }
 
 // Key returns the key of the line.
@@ -60,10 +62,13 @@ type Needed struct {
 	Uses   []Use // the uses that are not allowed
 }
 
-func (n *Needed) Error() string {
-	text := n.Folder + " is not trusted with this host: it would " + strings.TrimPrefix(n.Uses[0].String(), "! ")
+func (n *Needed) Error() string { return n.Words().String() }
+
+// Words returns the message.
+func (n *Needed) Words() i18n.Text {
+	text := i18n.Textf("%s is not trusted with this host: it would %s", n.Folder, n.Uses[0])
 	if more := len(n.Uses) - 1; more > 0 {
-		text += fmt.Sprintf(", and %d more", more)
+		return i18n.Textf("%s, and %d more", text, more)
 	}
 	return text
 }

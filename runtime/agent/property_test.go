@@ -239,7 +239,10 @@ func (p *storyGenerator) answerPause() {
 		sum := at.missing[0]
 		p.send(&message.BlobChunk{SHA256: sum, Total: 4, Data: []byte("1234"), Missing: p.chance.IntN(10) == 0})
 		if p.a.pause.id == at.id {
-			p.step(ChunkStored{SHA256: sum, Complete: p.chance.IntN(2) == 0, Error: i18n.Raw([]string{"", "", "", "disk full"}[p.chance.IntN(4)])})
+			p.step(ChunkStored{
+				SHA256: sum, Complete: p.chance.IntN(2) == 0,
+				Error: i18n.Raw([]string{"", "", "", "disk full"}[p.chance.IntN(4)]),
+			})
 		}
 	}
 }

@@ -1,16 +1,20 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
 
 // MachineKind names a platform in the record of a deployment, and in the flag --machines.
 type MachineKind string
 
 // MachineFacts is what the platform of a machine knows about it, in addition to its state.
 type MachineFacts struct {
-	Kind   string `json:"kind"` // what it is, such as "process 4711" or "container 3f2a"
-	Image  string `json:"image,omitempty"`
-	Memory int64  `json:"memory,omitempty"` // its memory in bytes
-	Ports  []Port `json:"ports,omitempty"`
+	Kind   i18n.Text `json:"kind"` // what it is, such as "process 4711" or "container 3f2a"
+	Image  string    `json:"image,omitempty"`
+	Memory int64     `json:"memory,omitempty"` // its memory in bytes
+	Ports  []Port    `json:"ports,omitempty"`
 	Outlook
 }
 

@@ -1,26 +1,29 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
 
 // AnswerTimeout is how long hosts and managers may take to answer for an overview.
 const AnswerTimeout = 3 * time.Second
 
 // Requirement is a prerequisite and whether it is met.
 type Requirement struct {
-	Name    string `json:"name"`
-	Found   string `json:"found,omitempty"` // what was found
-	Problem string `json:"lacks,omitempty"` // what is missing; "" if it is met
-	Fix     string `json:"cure,omitempty"`  // how to fix it
+	Name    i18n.Text `json:"name"`
+	Found   i18n.Text `json:"found,omitempty"` // what was found
+	Problem i18n.Text `json:"lacks,omitempty"` // what is missing; "" if it is met
+	Fix     i18n.Text `json:"cure,omitempty"`  // how to fix it
+	// Unchecked is set for a target whose secrets are only read once the user has named its environment.
+	Unchecked bool `json:"unchecked,omitempty"`
 }
 
 // Fine reports whether it is met.
 func (n Requirement) Fine() bool { return n.Problem == "" }
 
-// NotChecked is the Problem of a target whose secrets are only read once the user has named its environment.
-const NotChecked = "not checked, because its secrets are not read here"
-
 // Failed reports whether it was checked, and is not met.
-func (n Requirement) Failed() bool { return !n.Fine() && n.Problem != NotChecked }
+func (n Requirement) Failed() bool { return !n.Fine() && !n.Unchecked }
 
 // PreflightQuery says how the place of the machines is checked.
 type PreflightQuery struct {
@@ -32,7 +35,7 @@ type PreflightQuery struct {
 
 // Preflight says whether the machines of an application can be created.
 type Preflight struct {
-	Where   string        `json:"where"` // where the machines would be
+	Where   i18n.Text     `json:"where"` // where the machines would be
 	Needs   []Requirement `json:"needs"`
 	Targets []Requirement `json:"targets,omitempty"` // without an environment: one for each target of the model
 }

@@ -47,7 +47,7 @@ func (j *job) chooseBases(ctx context.Context) error {
 		replaced[b.Line] = name
 		what := fmt.Sprintf("%s in place of %s, because no registry answers", has, b.Image)
 		j.notes = append(j.notes, j.label+" is built on "+what)
-		j.hints = append(j.hints, "the build ran on the fallback, "+what)
+		j.hints = append(j.hints, i18n.Textf("the build ran on the fallback, %s", what))
 	}
 	j.Text = dockerfile.WithBases(j.Text, replaced)
 	return nil
@@ -74,7 +74,7 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 		reason := "the registry does not have the base image %s, or refuses it; check its version, and docker login"
 		return false, &docker.BuildError{Line: b.Line, Reason: fmt.Sprintf(reason, b.Image), Output: []string{err.Error()}}
 	}
-	j.progress(err.Error())
+	j.progress(i18n.FromError(err))
 	if err := os.MkdirAll(filepath.Dir(mark), 0o700); err != nil {
 		return false, err
 	}
@@ -97,16 +97,16 @@ func (j *job) prepareFallback(ctx context.Context, b dockerfile.Base) (name, has
 	}
 	var mu sync.Mutex
 	var last time.Time
-	progress := func(text string) {
+	progress := func(text i18n.Text) {
 		mu.Lock()
 		defer mu.Unlock()
 		if last.IsZero() {
-			j.progress("making a Debian image in place of " + b.Image + "; this is needed once")
+			j.progress(i18n.Textf("making a Debian image in place of %s; this is needed once", b.Image))
 		} else if time.Since(last) < fallbackPause {
 			return
 		}
 		last = time.Now()
-		j.progress("  " + text)
+		j.progress(i18n.Textf("  %s", text))
 	}
 	if name, has, err = j.engine.PrepareFallback(ctx, f, progress); err != nil || j.Platform == "" {
 		return name, has, err

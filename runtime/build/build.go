@@ -52,7 +52,7 @@ type Request struct {
 	// Allow returns an error unless builds may use this host in these ways.
 	Allow func([]trust.Use) error
 	// Progress gets short lines, from any goroutine.
-	Progress func(string)
+	Progress func(i18n.Text)
 }
 
 // ErrInterrupted is the error of a build whose context has ended.
@@ -178,7 +178,7 @@ func (p *project) uses() (list []trust.Use) {
 	for _, name := range p.Template.UsedImages() {
 		if c := p.components[name]; len(c.buildReads) > 0 {
 			list = append(list, trust.Use{
-				What: "build " + name + " with more of this host than the project: " + joinSorted(c.buildReads, ", "),
+				What: i18n.Textf("build %s with more of this host than the project: %s", name, joinSorted(c.buildReads, ", ")),
 				Line: model.DockerReads + " = " + c.allReads(), Where: c.spec.File,
 			})
 		}

@@ -55,7 +55,7 @@ func (c *component) place(key string) string {
 }
 
 // fail records a problem at the line of a key.
-func (c *component) fail(key, format string, args ...any) {
+func (c *component) fail(key string, format i18n.Text, args ...any) {
 	err := i18n.Errorf("%s: %s: %w", c.place(key), key, i18n.Errorf(format, args...))
 	if !slices.ContainsFunc(c.problems, func(known error) bool { return known.Error() == err.Error() }) {
 		c.problems = append(c.problems, err)

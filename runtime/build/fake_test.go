@@ -15,6 +15,7 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/build/mirrors"
@@ -88,7 +89,7 @@ func (e *fakeEngine) PrepareFallback(_ context.Context, f docker.Fallback, progr
 	if e.fallbackFailure != "" {
 		_, replace, err := f.Files("/files")
 		output := strings.NewReplacer(replace...).Replace(e.fallbackFailure)
-		progress(output)
+		progress(i18n.Pending(output))
 		return "", "", errors.Join(err, errors.New(output))
 	}
 	e.mu.Lock()
@@ -143,7 +144,7 @@ func newFixture(t testing.TB, recipes, files texts) *fixture {
 		Project: filepath.Join(dir, "shop"), Source: filepath.Join(dir, "shop/roboconf"), Seal: f.store.Seal,
 		Shell:    func(name string) (string, bool) { value, set := f.shell[name]; return value, set },
 		Allow:    func(uses []trust.Use) error { return &trust.Needed{Uses: uses} },
-		Progress: func(string) {}, Cache: filepath.Join(dir, "cache"), Mirrors: mirrors.Host{Root: dir},
+		Progress: func(i18n.Text) {}, Cache: filepath.Join(dir, "cache"), Mirrors: mirrors.Host{Root: dir},
 	}
 	written := os.CopyFS(dir, fsys)
 	var err error

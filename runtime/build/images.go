@@ -274,7 +274,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 		first.build.Contexts[name] = "docker-image://" + p.components[other].tag
 	}
 	j := &job{Build: *first.build, options: first.options, project: p, engine: e, label: label}
-	j.progress = func(text string) { p.Progress("  " + first.name + ": " + text) }
+	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("  %s: %s", first.name, text)) }
 	j.tags = func(id string) (tags []string) {
 		for _, c := range group {
 			if tags = append(tags, c.tagFor(id)); c.image != "" {
@@ -285,7 +285,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 	id, err := j.run(ctx)
 	if err != nil && len(j.hints) > 0 {
-		err = i18n.Errorf("%w\n  %s", err, strings.Join(slices.Compact(j.hints), "\n  "))
+		err = i18n.Errorf("%w\n  %s", err, i18n.Join("\n  ", slices.Compact(j.hints)...))
 	}
 	if failed, is := errors.AsType[*docker.BuildError](err); is && failed.Line > 0 {
 		return i18n.Errorf("%s:%d: build %s: %w", p.shown(first.build.Dockerfile), failed.Line, label, err)
@@ -299,11 +299,11 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	for _, c := range group {
 		c.tag, c.config, c.built, c.buildNotes = c.tagFor(id), config, true, j.notes
 		if err := e.KeepTags(ctx, c.tagPrefix(), KeptImages); err != nil && ctx.Err() == nil {
-			p.Progress(err.Error()) // the next build tries again
+			p.Progress(i18n.FromError(err)) // the next build tries again
 		}
 	}
 	if !j.skipped {
-		p.Progress(fmt.Sprintf("built %s in %.1f s", label, time.Since(begun).Seconds()))
+		p.Progress(i18n.Textf("built %s in %.1f s", label, time.Since(begun).Seconds()))
 	}
 	return nil
 }

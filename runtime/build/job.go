@@ -29,9 +29,9 @@ type job struct {
 	tags     func(id string) []string
 	progress docker.Progress
 
-	notes   []string // for the plan
-	hints   []string // what may explain a failure
-	skipped bool     // no builder ran, because nothing has changed
+	notes   []string    // for the plan
+	hints   []i18n.Text // what may explain a failure
+	skipped bool        // no builder ran, because nothing has changed
 }
 
 // options are the keys of a build that no builder knows.
@@ -103,7 +103,7 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		err = s.Remember(inputs+s.Digest(), id)
 	}
 	if err = errors.Join(err, snapshot.RemoveUnused(root)); err != nil {
-		j.progress(err.Error()) // the image is good, and the next build tries again
+		j.progress(i18n.FromError(err)) // the image is good, and the next build tries again
 	}
 	return id, nil
 }
@@ -143,7 +143,7 @@ func (j *job) reuse(ctx context.Context, known string) (id string, err error) {
 
 // build runs the builder.
 func (j *job) build(ctx context.Context, b docker.Build) (string, error) {
-	j.project.Progress("building " + j.label)
+	j.project.Progress(i18n.Textf("building %s", j.label))
 	if j.mirrors {
 		dir, err := os.MkdirTemp("", "roboconf-mirrors-")
 		if err != nil {
@@ -210,7 +210,7 @@ func masks(s *mirrors.Settings) (pairs []string) {
 }
 
 // warn says something now, and again if the build fails.
-func (j *job) warn(format string, args ...any) {
-	j.hints = append(j.hints, fmt.Sprintf(format, args...))
+func (j *job) warn(format i18n.Text, args ...any) {
+	j.hints = append(j.hints, i18n.Textf(format, args...))
 	j.progress(j.hints[len(j.hints)-1])
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/containerd/errdefs"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 const generated = "build = .\nbuild.dockerfile = roboconf/Dockerfile\nbuild.files = git\nbuild.mirrors = true\n"
@@ -155,8 +156,8 @@ func TestAFallbackShowsNoCredentials(t *testing.T) {
 	f := newFixture(t, texts{"web": "build = ."}, texts{"Dockerfile": "# fallback: git\nFROM golang"})
 	f.Mirrors.Env = []string{"GOPROXY=https://token@go.corp"}
 	f.engine.pullErr, f.engine.fallbackFailure = errors.New("no such host"), "reading https://token@go.corp/list: 401"
-	f.Progress = func(text string) {
-		if strings.Contains(text, "token") {
+	f.Progress = func(text i18n.Text) {
+		if strings.Contains(text.String(), "token") {
 			t.Errorf("the progress is %q", text)
 		}
 	}

@@ -32,7 +32,8 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 		}
 	}
 	places := placer.Place(ctx, q)
-	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, planline.Notes(i18n.PendingAll(places.Notes))...), append(c.Blockers, i18n.PendingAll(places.Blockers)...)
+	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, planline.Notes(i18n.PendingAll(places.Notes))...),
+		append(c.Blockers, i18n.PendingAll(places.Blockers)...)
 }
 
 // review adds to a plan what a cluster would do with its new and its replaced machines.
@@ -42,7 +43,7 @@ func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan
 		notes, blockers := reviewer.Review(ctx, platform.Review{
 			App: f.Name, Template: c.named, Status: status, Replaced: c.Diff.Machines,
 		})
-		c.addRemarks(planline.Notes(i18n.PendingAll(notes)), i18n.PendingAll(blockers))
+		c.addRemarks(notes, i18n.PendingAll(blockers))
 	}
 }
 

@@ -230,7 +230,8 @@ func (f *Record) makePlan(
 		}
 		c.Expenses, c.bills = e.Expenses, e.Created
 		c.Notes, c.Blockers = f.previewExpiry(time.Now())
-		c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(f.volumeNotes(ctx, where, c.named, app))), planline.Notes(i18n.PendingAll(e.Reach.Ways))) // after the price
+		c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(f.volumeNotes(ctx, where, c.named, app))),
+			planline.Notes(i18n.PendingAll(e.Reach.Ways))) // after the price
 		c.Blockers = append(i18n.PendingAll(e.Reach.Blockers), c.Blockers...)
 		f.inspect(ctx, where, &c, app)
 	}
@@ -249,7 +250,8 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	t, app := c.from, c.Before
 	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
 	f.reviewImages(where, c)
-	c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(t.Notes)), deployNotes(t, c.Diff), c.Diff.Notes(), plan.CopyNotes(t.App, app.Statuses))
+	c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(t.Notes)), deployNotes(t, c.Diff), c.Diff.Notes(),
+		plan.CopyNotes(t.App, app.Statuses))
 	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
 	for _, p := range t.Findings {
 		if p.Code == diag.XSourceDropped {

@@ -40,7 +40,7 @@ func (f Record) ForPlatform() platform.Deployment {
 func (f Record) openProvider(progress func(i18n.Text)) platform.Provider {
 	d := f.ForPlatform()
 	if progress != nil {
-		d.Progress = func(text string) { progress(i18n.Pending(text)) }
+		d.Progress = func(text i18n.Text) { progress(i18n.Pending(text)) }
 	}
 	return f.Platform().Open(d)
 }

@@ -26,11 +26,11 @@ func preferenceUses(dir string) (list []trust.Use) {
 	for key, value := range p.All() { // it is sorted below, so the order does not matter
 		line := key + " = " + value
 		if key == "mail.smtp.host" && value != "" {
-			list = append(list, trust.Use{What: "send e-mail through " + value, Line: line, Where: preferences.File})
+			list = append(list, trust.Use{What: i18n.Textf("send e-mail through %s", value), Line: line, Where: preferences.File})
 		}
 		if k, _ := targetkeys.Known(targetkeys.Preferences, key); k.Type == targetkeys.URL && value != "" {
 			line = fmt.Sprintf("%s = sha256:%x", key, sha256.Sum256([]byte(value))) // plans show the line
-			list = append(list, trust.Use{What: webhookUse(value), Line: line, Where: preferences.File})
+			list = append(list, trust.Use{What: i18n.Pending(webhookUse(value)), Line: line, Where: preferences.File})
 		}
 		for _, r := range secret.References(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: preferences.File})

@@ -152,7 +152,8 @@ func (w watchedMachine) progress(now time.Time) *api.Progress {
 	}
 	late := st.State == lifecycle.Problem || now.Sub(st.Since) >= managerd.SilentAfter
 	if late && w.mustReach != "" && p.Activity == managerd.AwaitingAgent {
-		p.Problem = cmp.Or(p.Problem, i18n.Textf("no agent has reached the manager at %s (%s): that address must lead to its host, and the port must be open", w.mustReach, target.ManagerAddress))
+		p.Problem = cmp.Or(p.Problem, i18n.Textf("no agent has reached the manager at %s (%s): that address "+
+			"must lead to its host, and the port must be open", w.mustReach, target.ManagerAddress))
 	}
 	return p
 }

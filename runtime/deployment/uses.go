@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
@@ -47,7 +48,7 @@ func KubeconfigUses(environment map[string]string) (list []trust.Use) {
 	for element, properties := range target.Each(environment) {
 		if file := properties[targetkeys.Kubeconfig]; file != "" && os.Getenv(cluster.ServiceVariable) == "" {
 			list = append(list, trust.Use{
-				What: "run the programs of the kubeconfig " + file, Line: targetkeys.Kubeconfig + " = " + file,
+				What: i18n.Textf("run the programs of the kubeconfig %s", file), Line: targetkeys.Kubeconfig + " = " + file,
 				Where: strings.TrimSuffix("target."+element, "."),
 			})
 		}

@@ -96,7 +96,8 @@ func TestMailNeedsTrust(t *testing.T) {
 		t.Errorf("allowed: %v", err)
 	}
 	_, uses, err := (Host{Platforms: testPlatforms()}).Uses(o.Source)
-	if err != nil || len(uses) != 2 || uses[0].What != "read your secret m" || uses[1].What != "send e-mail through smtp.example.org" {
+	if err != nil || len(uses) != 2 || uses[0].What.String() != "read your secret m" ||
+		uses[1].What.String() != "send e-mail through smtp.example.org" {
 		t.Fatalf("%v, %v", uses, err)
 	}
 	if err := s.opt.Trust.Allow(o.Source, uses, time.Now()); err != nil {

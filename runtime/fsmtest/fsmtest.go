@@ -384,7 +384,10 @@ func (b *Harness) create(e manager.CreateMachine) {
 	if b.Create != nil && !there {
 		why = b.Create(e.Path)
 	}
-	b.later("target", toManager, manager.MachineCreated{App: e.App, Path: e.Path, Gen: e.Gen, MachineID: fmt.Sprintf("m%d", e.Gen), Error: i18n.Raw(why)})
+	b.later("target", toManager, manager.MachineCreated{
+		App: e.App, Path: e.Path, Gen: e.Gen,
+		MachineID: fmt.Sprintf("m%d", e.Gen), Error: i18n.Raw(why),
+	})
 	if why == "" {
 		configured := manager.MachineConfigured{App: e.App, Path: e.Path, Gen: e.Gen}
 		if b.Setup != nil {

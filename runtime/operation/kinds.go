@@ -67,12 +67,13 @@ var Kinds = phrase.Standard.With(phrase.Kinds{
 			return v.String()
 		},
 	},
-	"instance": phrase.Several("PATH as COMPONENT", "write PATH as COMPONENT, like /vm/tomcat as Tomcat", true, readInstance, func(op Add) string {
-		if i := op.Instance; len(i.Children)+len(i.Overrides)+len(i.Data)+len(i.Channels) > 0 {
-			return ""
-		}
-		return writeInstance(op)
-	}),
+	"instance": phrase.Several("PATH as COMPONENT", "write PATH as COMPONENT, like /vm/tomcat as Tomcat", true,
+		readInstance, func(op Add) string {
+			if i := op.Instance; len(i.Children)+len(i.Overrides)+len(i.Data)+len(i.Channels) > 0 {
+				return ""
+			}
+			return writeInstance(op)
+		}),
 	"contents": phrase.Several("INSTANCE", "", true, nil, writeInstance),
 	"target":   phrase.Several("TARGET", "", false, nil, func(op SetTarget) string { return op.ID }),
 })

@@ -27,7 +27,10 @@ func forms() []phrase.Form {
 		{Text: "undeploy {Path}", Value: Request{State: lifecycle.NotDeployed}, Does: "undeploy an instance and everything below it"},
 		{Text: "undeploy all [{Path}]", Value: UndeployAll{}, Does: "undeploy everything, or everything from an instance down"},
 		{Text: "undeploy at once [{Path}]", Value: UndeployAll{Now: true}, Does: "the same, without draining or stopping first"},
-		{Text: "undeploy software [{Path}]", Value: UndeployAll{Software: true}, Does: "undeploy the software on machines, and keep the machines"},
+		{
+			Text: "undeploy software [{Path}]", Value: UndeployAll{Software: true},
+			Does: "undeploy the software on machines, and keep the machines",
+		},
 		{Text: "request {State} {Path}", Value: Request{}, Does: "request any state; states that cannot be requested are refused"},
 		{Text: "cancel {ID:word} [{Path}]", Value: Cancel{}, Does: "cancel what an operation has not finished"},
 		{Text: "resync", Value: Resync{}, Does: "every agent publishes its exports again"},
@@ -51,13 +54,22 @@ func forms() []phrase.Form {
 		{Text: "upgrade to {Template}", Value: Upgrade{}, Does: "use another version of the application's template"},
 		{Text: "load template {ID}", Value: LoadTemplate{}, WriteOnly: true},
 		{Text: "delete template {ID}", Value: DeleteTemplate{}, Does: "delete a template that no application uses"},
-		{Text: "delete template {ID} with targets", Value: DeleteTemplate{Targets: true}, Does: "the same, with the targets that only it uses"},
+		{
+			Text: "delete template {ID} with targets", Value: DeleteTemplate{Targets: true},
+			Does: "the same, with the targets that only it uses",
+		},
 
 		{Text: "define target {:target}", Value: SetTarget{}, WriteOnly: true},
 		{Text: "delete target {ID:word}", Value: RemoveTarget{}, Does: "delete a target that nothing uses"},
 		{Text: "delete target {ID:word} by force", Value: RemoveTarget{Force: true}, Does: "the same, with its associations"},
-		{Text: "associate {Element:element} with {Target:word}", Value: Associate{}, Does: "choose the target of an instance, of a @COMPONENT, or by default"},
-		{Text: "associate {Element:element} with {Target:word} in {Template}", Value: Associate{}, Does: "the same for new applications of a template"},
+		{
+			Text: "associate {Element:element} with {Target:word}", Value: Associate{},
+			Does: "choose the target of an instance, of a @COMPONENT, or by default",
+		},
+		{
+			Text: "associate {Element:element} with {Target:word} in {Template}", Value: Associate{},
+			Does: "the same for new applications of a template",
+		},
 		{Text: "dissociate {Element:element}", Value: Associate{}, Does: "end such a choice"},
 		{Text: "dissociate {Element:element} in {Template}", Value: Associate{}, Does: "the same for a template"},
 		{Text: "hint {Target:word} to {App}", Value: Hint{}, Does: "offer a target to an application first"},
@@ -111,11 +123,17 @@ func formsOfRules() []phrase.Form {
 		{Text: "continue rules [{Name}]", Value: SetRule{Do: Continue}, Does: "let a rule continue that stopped with a question"},
 		{Text: "freeze rules", Value: SetRule{Do: Freeze}, Does: "no rule runs"},
 		{Text: "thaw rules", Value: SetRule{Do: Thaw}, Does: "rules run again"},
-		{Text: "hold rules", Value: SetRule{Do: Hold}, Does: "no rule adds, removes or repairs instances, as during a push; for 30 minutes at most"},
+		{
+			Text: "hold rules", Value: SetRule{Do: Hold},
+			Does: "no rule adds, removes or repairs instances, as during a push; for 30 minutes at most",
+		},
 		{Text: "release rules", Value: SetRule{Do: Release}, Does: "they do again as soon as all instances are stable"},
 		{Text: "suspend jobs [{Name}]", Value: SetJob{Suspend: true}, Does: "keep a job, or all jobs, from running"},
 		{Text: "resume jobs [{Name}]", Value: SetJob{}, Does: "let a job, or all jobs, run again from now on"},
-		{Text: "allow {Machines:int} machines of rules", Value: SetLimits{Limited: true}, Does: "limit how many machines rules may create, of all applications together"},
+		{
+			Text: "allow {Machines:int} machines of rules", Value: SetLimits{Limited: true},
+			Does: "limit how many machines rules may create, of all applications together",
+		},
 		{Text: "allow all machines of rules", Value: SetLimits{}, Does: "end that limit"},
 	}
 }

@@ -40,7 +40,10 @@ var lines = []struct {
 	{"dissociate /vm", Associate{Element: "/vm"}},
 	{"hint paris to My shop", Hint{Target: "paris", App: "My shop"}},
 	{"unhint paris to template Shop", Hint{Target: "paris", Template: TemplateID{Name: "Shop"}, Off: true}},
-	{"execute add app with hosts=a, b, path=/vm 1", RunCommand{Command: "add app", Given: map[string]string{"hosts": "a, b", "path": "/vm 1"}}},
+	{
+		"execute add app with hosts=a, b, path=/vm 1",
+		RunCommand{Command: "add app", Given: map[string]string{"hosts": "a, b", "path": "/vm 1"}},
+	},
 	{"execute start with care", RunCommand{Command: "start with care"}},
 	{"execute add app", RunCommand{Command: "add app"}},
 	{"accept rules", SetRule{Do: Accept}},

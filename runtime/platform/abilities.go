@@ -3,8 +3,10 @@ package platform
 import (
 	"context"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform/price"
@@ -40,7 +42,7 @@ type HostUser interface {
 // Inspector is a Provider that finds out for a plan whether a target can provide a new machine.
 type Inspector interface {
 	// Inspect only reads. Blockers are reasons why the machine would not work.
-	Inspect(ctx context.Context, q Inspection) (notes, blockers []string)
+	Inspect(ctx context.Context, q Inspection) (notes, blockers []i18n.Text)
 }
 
 // Inspection names a target that has to provide a new machine.
@@ -55,7 +57,7 @@ type Inspection struct {
 // Reviewer is a Provider that finds out for a plan whether it can provide all new machines together.
 type Reviewer interface {
 	// Review only reads. Blockers are reasons why machines would be refused.
-	Review(ctx context.Context, q Review) (notes, blockers []string)
+	Review(ctx context.Context, q Review) (lines []planline.Line, blockers []i18n.Text)
 }
 
 // Review has the machines that an application should have.
@@ -102,7 +104,7 @@ type Definer interface {
 // Sweeper is a Provider whose list of machines lacks those with damaged files.
 type Sweeper interface {
 	// RemoveDamaged ends these machines.
-	RemoveDamaged(ctx context.Context, progress func(string)) error
+	RemoveDamaged(ctx context.Context, progress func(i18n.Text)) error
 }
 
 // Observer is a Provider that knows more about machines than their manager.

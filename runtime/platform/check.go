@@ -4,8 +4,8 @@ import (
 	"context"
 	"os"
 	"slices"
-	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
@@ -27,29 +27,29 @@ type Check struct {
 // environment is "" and has no targets.
 func (p Platform) Check(
 	ctx context.Context, environment string, targets map[string]string, named bool,
-) (where string, needs []api.Requirement) {
+) (where i18n.Text, needs []api.Requirement) {
 	provider := p.Open(Deployment{Target: targets})
 	defer provider.Close()
-	var places []string
+	var places []i18n.Text
 	for element, properties := range target.Each(targets) {
 		place, more := provider.Check(ctx, Check{environment, element, properties, named})
 		if needs = append(needs, more...); !slices.Contains(places, place) {
 			places = append(places, place)
 		}
 	}
-	return strings.Join(places, ", "), needs
+	return i18n.Join(", ", places...), needs
 }
 
 // FixTargets is the advice for a target that does not work.
 const FixTargets = "check .roboconf/targets"
 
 // Probe returns whether a target at a place answers. It passes the properties to probe with their secrets.
-func (c Check) Probe(place string, probe func(properties map[string]string) error) api.Requirement {
-	need := api.Requirement{Name: strings.TrimSpace("target " + c.Element), Found: place + ": everything answers"}
+func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) error) api.Requirement {
+	need := api.Requirement{Name: i18n.Join(" ", "target", i18n.Raw(c.Element)), Found: i18n.Textf("%s: everything answers", place)}
 	for _, value := range c.Properties {
 		if !c.Named && len(secret.References(value)) > 0 {
-			need.Problem = api.NotChecked
-			need.Fix = "roboconf push --to " + shellword.Join(c.Environment)
+			need.Unchecked, need.Problem = true, "not checked, because its secrets are not read here"
+			need.Fix = i18n.Textf("roboconf push --to %s", shellword.Join(c.Environment))
 			return need
 		}
 	}
@@ -58,7 +58,7 @@ func (c Check) Probe(place string, probe func(properties map[string]string) erro
 		err = probe(known)
 	}
 	if err != nil {
-		need.Problem, need.Fix = err.Error(), FixTargets
+		need.Problem, need.Fix = i18n.FromError(err), FixTargets
 	}
 	return need
 }
@@ -72,22 +72,23 @@ func (r Registry) CheckTargets(targets []template.Target, env func(string) (stri
 	}
 	for _, t := range targets {
 		properties := t.Properties()
-		n := api.Requirement{Name: t.Component + " " + t.ID, Found: "handler " + HandlerOf(properties)}
+		n := api.Requirement{Name: i18n.Textf("%s %s", t.Component, t.ID), Found: i18n.Textf("handler %s", HandlerOf(properties))}
 		for _, r := range secret.References(t.Text) {
 			if r.Kind == secret.Kept && !slices.Contains(known, r.Name) {
-				n.Problem, n.Fix = "the secret "+r.Name+" does not exist", "run: roboconf secret set "+r.Name
+				n.Problem, n.Fix = i18n.Textf("the secret %s does not exist", r.Name), i18n.Textf("run: roboconf secret set %s", r.Name)
 			}
 			if _, set := env(r.Name); r.Kind == secret.Variable && !set {
-				n.Problem, n.Fix = "the variable "+r.Name+" is not set", "export "+r.Name+"=..., then restart roboconf"
+				n.Problem, n.Fix = i18n.Textf("the variable %s is not set", r.Name),
+					i18n.Textf("export %s=..., then restart roboconf", r.Name)
 			}
 		}
 		if p := r.ForTarget(properties); HandlerOf(properties) != template.DockerHandler || p.Open == nil {
-			n.Problem = "unsupported handler: " + HandlerOf(properties)
+			n.Problem = i18n.Textf("unsupported handler: %s", HandlerOf(properties))
 			n.Fix = "on this host, containers or processes replace these machines"
 		} else {
 			provider := p.Open(Deployment{})
 			if findings := provider.Handler().Check(properties); len(findings) > 0 && findings[0].Severe {
-				n.Problem, n.Fix = findings[0].Key+" "+findings[0].Text, "fix "+t.File
+				n.Problem, n.Fix = i18n.Textf("%s %s", findings[0].Key, findings[0].Text), i18n.Textf("fix %s", t.File)
 			}
 			provider.Close()
 		}

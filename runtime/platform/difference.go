@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -17,7 +18,7 @@ const ImageChanged = "its image changed"
 
 // Difference says why a container with some properties of the model is not the wanted one; "" if it is. It names no
 // value, because those may be secrets. Of packages, only the declared ones count: an agent installs those of recipes.
-func Difference(has, wanted map[string]string, declared []string) string {
+func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 	has, wanted = ModelKeys(has), ModelKeys(wanted)
 	installed := targetkeys.Items(has[model.DockerPackages])
 	if has[model.DockerImageID] != wanted[model.DockerImageID] ||
@@ -29,27 +30,27 @@ func Difference(has, wanted map[string]string, declared []string) string {
 	maps.Copy(both, wanted)
 	for _, key := range slices.Sorted(maps.Keys(both)) {
 		value := manager.ExpandIP(wanted[key], "")
-		if name := describe(key); name != "" && normalized(key, has[key]) != normalized(key, value) {
-			return name + " changed"
+		if change := describe(key); change != "" && normalized(key, has[key]) != normalized(key, value) {
+			return change
 		}
 	}
 	return ""
 }
 
-// describe returns what a key of a container stands for; "" if its change needs no other container.
-func describe(key string) string {
+// describe says that a key of a container changed; "" if that needs no other container.
+func describe(key string) i18n.Text {
 	switch variable, isVariable := strings.CutPrefix(key, VariablePrefix); {
 	case key == model.DockerImage, key == model.DockerPackages, key == model.DockerReads, variable == program.PeersVariable,
 		!strings.HasPrefix(key, "docker."):
 		return ""
 	case key == model.DockerPorts:
-		return "its ports"
+		return "its ports changed"
 	case key == model.DockerVolumes, strings.HasPrefix(key, model.DockerMountPrefix):
-		return "its volumes"
+		return "its volumes changed"
 	case isVariable && strings.HasPrefix(variable, program.VariablePrefix):
-		return "the settings of its program"
+		return "the settings of its program changed"
 	}
-	return key
+	return i18n.Textf("%s changed", key)
 }
 
 // normalized returns a value in which the order and the blanks of a list do not show.

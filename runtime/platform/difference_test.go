@@ -26,14 +26,14 @@ func TestDifference(t *testing.T) {
 	} {
 		wanted := maps.Clone(has)
 		wanted[c.key] = c.value
-		if got := Difference(has, wanted, []string{"git"}); got != c.want {
+		if got := Difference(has, wanted, []string{"git"}); got.String() != c.want {
 			t.Errorf("%s = %s: %q, want %q", c.key, c.value, got, c.want)
 		}
 	}
-	if got := Difference(has, has, []string{"jq"}); got != ImageChanged {
+	if got := Difference(has, has, []string{"jq"}); got.String() != ImageChanged {
 		t.Errorf("with another declared package: %q", got)
 	}
-	if got := Difference(map[string]string{}, map[string]string{"docker.image": "own"}, nil); got != ImageChanged {
+	if got := Difference(map[string]string{}, map[string]string{"docker.image": "own"}, nil); got.String() != ImageChanged {
 		t.Errorf("with an image in the target: %q", got)
 	}
 }

@@ -27,7 +27,7 @@ type Placement struct {
 // Places say which machine gets which host.
 type Places struct {
 	Hosts           map[string]string // by path, also of the machines that exist
-	Notes, Blockers []string
+	Notes, Blockers []i18n.Text
 }
 
 // Files in the folder of a deployment. They are hints: without them, any free host and the agent of the process serve.

@@ -13,7 +13,7 @@ import (
 const removePause = 2 * time.Second
 
 // Say calls Progress, if there is one.
-func (d Deployment) Say(text string) {
+func (d Deployment) Say(text i18n.Text) {
 	if d.Progress != nil {
 		d.Progress(text)
 	}
@@ -38,7 +38,7 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 		for _, l := range left {
 			what := l.Kind + " " + l.ID
 			if again = again || tried[what]; !tried[what] {
-				d.Say("removing the " + what)
+				d.Say(i18n.Textf("removing the %s", what))
 			}
 			tried[what] = true
 			if failed := c.Remove(ctx, p, l); failed != nil && (err == nil || target.MayRetry(err)) {

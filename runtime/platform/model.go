@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
@@ -139,9 +140,9 @@ func Uses(app *model.Application, targets []template.Target, find UseFinder) []t
 }
 
 // DescribeUse returns how a reference uses this host, for a plan.
-func DescribeUse(r secret.Reference) string {
-	return map[string]string{
-		secret.Command: "run on this host: ", secret.File: "read the file of this host ",
-		secret.Variable: "read the variable ", secret.Kept: "read your secret ",
-	}[r.Kind] + r.Name
+func DescribeUse(r secret.Reference) i18n.Text {
+	return i18n.Textf(map[string]i18n.Text{
+		secret.Command: "run on this host: %s", secret.File: "read the file of this host %s",
+		secret.Variable: "read the variable %s", secret.Kept: "read your secret %s",
+	}[r.Kind], r.Name)
 }

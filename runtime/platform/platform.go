@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
@@ -33,9 +34,9 @@ type Platform struct {
 	// Connect starts what links agents to the broker; nil if they reach it directly.
 	Connect func(ctx context.Context, p Provider, m Manager) (Connection, error)
 
-	Handlers []string // the values of the property "handler" with which an environment chooses this platform
-	Includes []string // handlers of other platforms, which an environment of this one may use too
-	Noun     string   // what the handlers stand for in messages: "hosts"
+	Handlers []string  // the values of the property "handler" with which an environment chooses this platform
+	Includes []string  // handlers of other platforms, which an environment of this one may use too
+	Noun     i18n.Text // what the handlers stand for in messages: "hosts"
 
 	// Local is set if it needs no environment. Remote is set if only the targets of an environment find its machines;
 	// each machine can then have its own target.
@@ -83,7 +84,7 @@ type Deployment struct {
 	Recipes string            // Run or Simulated
 	Term    target.Term       // of its manager
 
-	Progress func(string) // may be nil
+	Progress func(i18n.Text) // may be nil
 	// End returns when the manager removes the machines of a target; zero for never. It may be nil.
 	End func(properties map[string]string) time.Time
 }
@@ -116,7 +117,7 @@ type Provider interface {
 	// Targets returns the properties of all targets, to find machines.
 	Targets() []map[string]string
 	// Check reports whether a target of the environment can provide machines, and says where they would be.
-	Check(ctx context.Context, c Check) (where string, needs []api.Requirement)
+	Check(ctx context.Context, c Check) (where i18n.Text, needs []api.Requirement)
 	// Shell runs a program on a machine that exists, and returns its exit code.
 	Shell(ctx context.Context, m Machine, t Terminal, command []string) (exit int, err error)
 	// Remove removes what machines shared, after their end.

@@ -111,11 +111,11 @@ func (r Registry) mixed(environment map[string]string) Platform {
 
 // handlers describes the handlers of all platforms for users.
 func (r Registry) handlers() string {
-	var parts []string
+	var parts []i18n.Text
 	for _, p := range r {
-		parts = append(parts, strings.Join(p.Handlers, ", ")+" for "+p.Noun)
+		parts = append(parts, i18n.Textf("%s for %s", strings.Join(p.Handlers, ", "), p.Noun))
 	}
-	return strings.Join(parts, ", ")
+	return i18n.Join(", ", parts...).String()
 }
 
 // unknown is the provider for a deployment that a program with other platforms made.
@@ -136,6 +136,6 @@ func (u unknown) Properties(manager.Machine, []string) map[string]string { retur
 
 func (u unknown) Shell(context.Context, Machine, Terminal, []string) (int, error) { return 0, u.err() }
 
-func (u unknown) Check(context.Context, Check) (string, []api.Requirement) {
-	return string(u), []api.Requirement{{Name: "machines", Problem: u.err().Error()}}
+func (u unknown) Check(context.Context, Check) (i18n.Text, []api.Requirement) {
+	return i18n.Pending(string(u)), []api.Requirement{{Name: "machines", Problem: i18n.FromError(u.err())}}
 }

@@ -7,6 +7,7 @@ package sources
 
 import (
 	"context"
+	"errors"
 	"io/fs"
 	"os"
 	"path"
@@ -122,7 +123,7 @@ func refusal(refused []diag.Problem) error {
 	if len(refused) == 0 {
 		return nil
 	}
-	return i18n.Errorf(strings.TrimSuffix(refused[0].Message(diag.English), "."))
+	return errors.New(strings.TrimSuffix(refused[0].Message(diag.English), "."))
 }
 
 // Uses returns those of some sources that need the consent of the user, because they are outside of the project: the
@@ -144,7 +145,7 @@ func Uses(app string, names []string) (uses []trust.Use) {
 		s := open(app, loaded, name)
 		if _, inside := below(project, s.dir); !inside {
 			uses = append(uses, trust.Use{
-				What: "send the files of " + s.dir + ", which is outside of the project", Line: load.KeySource + " = " + s.dir,
+				What: i18n.Textf("send the files of %s, which is outside of the project", s.dir), Line: load.KeySource + " = " + s.dir,
 				Where: load.RecipeFile,
 			})
 		}

@@ -14,6 +14,7 @@ type ArchReporter interface {
 
 // MissingAgent returns an error that says how to get the agent for a processor, as Go calls it, into a file.
 func MissingAgent(processor, file string) error {
-	return i18n.Errorf("there is no agent for machines with the processor %s: take it from the release, with tar -xzOf roboconf-VERSION-linux-%s.tar.gz --wildcards '*/bin/roboconf-agent' | install -D /dev/stdin %s",
+	return i18n.Errorf("there is no agent for machines with the processor %s: take it from the release, with "+
+		"tar -xzOf roboconf-VERSION-linux-%s.tar.gz --wildcards '*/bin/roboconf-agent' | install -D /dev/stdin %s",
 		processor, processor, file)
 }

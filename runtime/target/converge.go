@@ -2,6 +2,7 @@ package target
 
 import (
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"time"
 
@@ -116,7 +117,7 @@ func (o Options) filled(s Spec) (Options, error) {
 	if problems != nil {
 		return o, &Error{
 			Op: "read the limits of", Scope: s.Key.Scope, Class: Invalid,
-			Err: i18n.Errorf("the property %s %s", problems[0].Key, problems[0].Text), Advice: "correct the target's properties",
+			Err: fmt.Errorf("the property %s %s", problems[0].Key, problems[0].Text), Advice: i18n.Key("correct the target's properties"),
 		}
 	}
 	return o, nil

@@ -163,15 +163,15 @@ func (d *decider) next(a Act, after time.Duration, why string) Decision {
 	return Decision{Act: a, After: after, Why: why, Course: d.c}
 }
 
-func (d *decider) giveUp(class Class, why string, err error) Decision {
+func (d *decider) giveUp(class Class, why i18n.Text, err error) Decision {
 	if err == nil {
-		op := "create the machine"
+		op := i18n.Key("create the machine")
 		if d.c.Goal == Gone {
-			op = "destroy the machine"
+			op = i18n.Key("destroy the machine")
 		}
 		err = &Error{Op: op, Scope: d.c.Seen.Key.Scope, Class: class, Err: i18n.Errorf(why)}
 	}
-	return Decision{Act: ActGiveUp, Why: why, Err: err, Course: d.c}
+	return Decision{Act: ActGiveUp, Why: why.String(), Err: err, Course: d.c}
 }
 
 // failed handles a failed call. It never concludes that the machine is absent, but observes again (TG-112).
@@ -183,14 +183,16 @@ func (d *decider) failed() Decision {
 	d.c.Acted = d.c.Acted || d.r.Act != ActLook
 	err := d.r.Err
 	if !MayRetry(err) {
-		return d.giveUp(ClassOf(err), err.Error(), err)
+		return d.giveUp(ClassOf(err), i18n.FromError(err), err)
 	}
 	after := max(d.backOff(d.c.Fails), pause(err))
 	if ClassOf(err) == Throttled {
 		after = max(after, d.spread(2*d.l.First))
 	}
 	if passed := d.now.Add(after).Sub(d.c.First); passed > d.l.Unknown {
-		return d.giveUp(ClassOf(err), fmt.Sprintf("gave up after %s, %s", short(d.now.Sub(d.c.First)), plural(d.c.Fails, "try", "tries")), i18n.Errorf("gave up after %s: %w", plural(d.c.Fails, "try", "tries"), err))
+		tries := i18n.Plural(d.c.Fails, "%d try", "%d tries")
+		why := i18n.Textf("gave up after %s, %s", short(d.now.Sub(d.c.First)), tries)
+		return d.giveUp(ClassOf(err), why, i18n.Errorf("gave up after %s: %w", tries, err))
 	}
 	act := ActLook
 	if d.c.Goal == Gone && d.r.Act == ActDestroy {
@@ -212,14 +214,14 @@ func (d *decider) look() {
 }
 
 // waits returns an act, or gives up if the phase exceeded its limit.
-func (d *decider) waits(a Act, after, limit time.Duration, what string) Decision {
+func (d *decider) waits(a Act, after, limit time.Duration, what i18n.Text) Decision {
 	if lasted := d.now.Sub(d.c.Since); lasted > limit {
-		if activity := d.c.Seen.Activity; activity != "" {
-			what += "; it was still " + activity
+		if activity := d.c.Seen.ActivityWords(); activity != "" {
+			what = i18n.Textf("%s; it was still %s", what, activity)
 		}
-		return d.giveUp(Timeout, fmt.Sprintf("waited %s, the limit, for %s", short(limit), what), nil)
+		return d.giveUp(Timeout, i18n.Textf("waited %s, the limit, for %s", short(limit), what), nil)
 	}
-	return d.next(a, after, "waits for "+what)
+	return d.next(a, after, "waits for "+what.String())
 }
 
 func (d *decider) up() Decision {
@@ -231,7 +233,7 @@ func (d *decider) up() Decision {
 			return d.next(ActCreate, 0, "it does not exist yet")
 		}
 		if m.Reason != "" {
-			return d.giveUp(NotFound, "the machine is gone: "+m.Reason, nil)
+			return d.giveUp(NotFound, i18n.Textf("the machine is gone: %s", m.Reason), nil)
 		}
 		if d.now.Sub(d.c.Since) > d.l.Missing {
 			return d.giveUp(NotFound, "the machine was created, but is gone", nil)
@@ -240,29 +242,29 @@ func (d *decider) up() Decision {
 	case Creating:
 		return d.waits(ActAdvance, 0, d.l.Creating, "the machine to run")
 	case Stopped:
-		what := "the machine to run again"
+		what := i18n.Text("the machine to run again")
 		if m.Reason != "" {
-			what += " (" + m.Reason + ")"
+			what = i18n.Textf("%s (%s)", what, m.Reason)
 		}
 		return d.waits(ActAdvance, 0, d.l.Stopped, what)
 	case Running:
-		what := "the machine to be ready"
-		if m.Activity != "" {
-			what += " (" + m.Activity + ")"
+		what := i18n.Text("the machine to be ready")
+		if m.ActivityWords() != "" {
+			what = i18n.Textf("%s (%s)", what, m.ActivityWords())
 		}
 		return d.waits(ActAdvance, 0, d.l.Finish, what)
 	case Failing:
-		return d.giveUp(Other, "the machine cannot run: "+reason(m), nil)
+		return d.giveUp(Other, i18n.Textf("the machine cannot run: %s", reason(m)), nil)
 	default: // Deleting
 		return d.giveUp(Conflict, "the machine is being destroyed", nil)
 	}
 }
 
-func reason(m Machine) string {
+func reason(m Machine) i18n.Text {
 	if m.Reason == "" {
 		return "no reason was given"
 	}
-	return m.Reason
+	return i18n.Pending(m.Reason)
 }
 
 // advanced handles a successful Advance.

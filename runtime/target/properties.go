@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -31,17 +32,19 @@ type Reader struct {
 	about      Description
 	properties map[string]string
 	findings   []Finding
+	missing    map[string]i18n.Text // the errors of required keys
 }
 
 // Read returns a Reader. A missing required key is reported at once.
 func Read(about Description, properties map[string]string) *Reader {
-	r := &Reader{about: about, properties: properties}
+	r := &Reader{about: about, properties: properties, missing: map[string]i18n.Text{}}
 	for _, p := range about.Properties {
 		if !p.Required || family(p.Key) != "" {
 			continue
 		}
 		if _, given := r.value(p); !given {
 			r.reject(p.Key, "is required: "+p.Help)
+			r.missing[p.Key] = i18n.Textf("the property %s is required: %s", p.Key, i18n.FromKey(p.Help))
 		}
 	}
 	return r
@@ -55,18 +58,18 @@ func (r *Reader) Findings() []Finding {
 
 // Err returns an Error of class Invalid with all severe findings; nil when there are none.
 func (r *Reader) Err(op, scope string) error {
-	var problems []string
+	var problems []i18n.Text
 	for _, f := range r.Findings() {
 		if f.Severe {
-			problems = append(problems, "the property "+f.Key+" "+f.Text)
+			problems = append(problems, cmp.Or(r.missing[f.Key], i18n.Raw("the property "+f.Key+" "+f.Text)))
 		}
 	}
 	if problems == nil {
 		return nil
 	}
 	return &Error{
-		Op: op, Scope: scope, Class: Invalid, Err: i18n.Errorf(strings.Join(problems, "; ")),
-		Advice: "correct the target's properties",
+		Op: op, Scope: scope, Class: Invalid, Err: i18n.Errorf(i18n.Join("; ", problems...)),
+		Advice: i18n.Key("correct the target's properties"),
 	}
 }
 

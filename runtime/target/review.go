@@ -1,6 +1,10 @@
 package target
 
-import "context"
+import (
+	"context"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
 
 // Reviewer is implemented by handlers that create or check the network and the firewall of their machines.
 type Reviewer interface {
@@ -11,14 +15,17 @@ type Reviewer interface {
 
 // Review has the lines of a plan about a network and a firewall.
 type Review struct {
-	// Creates are the shared resources that the deployment creates and removes again: "a network", "security groups".
-	Creates []string
+	// Created are the shared resources that the deployment creates and removes again: "a network", "security groups".
+	Created []i18n.Text
 	// OwnFirewall is set if the handler opens exactly the ports of cloud.FirewallOf.
 	OwnFirewall bool
 	// PublicMembers is set if that firewall also knows the public addresses of its members.
 	PublicMembers bool
-	Warnings      []string // such as a rule that a given group lacks, written so that users can add it
-	Blockers      []string // why the machine would not work, such as a group that keeps the manager out
+	Cautions      []i18n.Text // such as a rule that a given group lacks, written so that users can add it
+	Refusals      []i18n.Text // why the machine would not work, such as a group that keeps the manager out
+
+	// Deprecated: Use Created, Cautions and Refusals, which can be translated.
+	Creates, Warnings, Blockers []string
 }
 
 // ConsoleReader is implemented by handlers that can read what a machine printed while it booted.

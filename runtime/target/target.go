@@ -4,8 +4,11 @@
 package target
 
 import (
+	"cmp"
 	"context"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Handler manages machines on one kind of infrastructure. Its methods may be called concurrently and keep no state
@@ -90,7 +93,14 @@ type Machine struct {
 	Published string
 	// Activity says what a machine that is not ready is waiting for, for users: "booting"; "" if Phase says it all.
 	Activity string
+	// Waiting replaces Activity with a text that can be translated.
+	Waiting i18n.Text
+	// Hindered means that it waits for something that Handler.Advance may have to restore.
+	Hindered bool
 }
+
+// ActivityWords returns Waiting, or else Activity.
+func (m Machine) ActivityWords() i18n.Text { return cmp.Or(m.Waiting, i18n.Raw(m.Activity)) }
 
 // Description describes a handler and its properties.
 type Description struct {
@@ -146,22 +156,25 @@ type Error struct {
 	Wait              time.Duration // time to wait before a retry, if the infrastructure gave one (TG-113); 0 otherwise
 	Advice            string
 	Err               error
+	Fix               i18n.Text // replaces Advice with a text that can be translated
 }
 
-func (e *Error) Error() string {
-	text := e.Op
-	if e.Scope != "" {
-		text += " " + e.Scope
+func (e *Error) Error() string { return e.Words().String() }
+
+// Words returns the message.
+func (e *Error) Words() i18n.Text {
+	if e.Scope == "" {
+		return i18n.Textf("%s: %s", i18n.FromKey(e.Op), e.ReasonWords())
 	}
-	return text + ": " + e.Reason()
+	return i18n.Textf("%s %s: %s", i18n.FromKey(e.Op), e.Scope, e.ReasonWords())
 }
 
-// Reason returns the cause and the advice without the operation, for messages that already name it.
-func (e *Error) Reason() string {
-	if e.Advice == "" {
-		return e.Err.Error()
-	}
-	return e.Err.Error() + "; " + e.Advice
+// Reason returns ReasonWords in English.
+func (e *Error) Reason() string { return e.ReasonWords().String() }
+
+// ReasonWords returns the cause and the advice without the operation, for messages that already name it.
+func (e *Error) ReasonWords() i18n.Text {
+	return i18n.Join("; ", i18n.FromError(e.Err), cmp.Or(e.Fix, i18n.FromKey(e.Advice)))
 }
 
 // Unwrap returns the cause.

@@ -4,12 +4,17 @@ import (
 	"errors"
 	"maps"
 	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Unanswered is the error of a list that lacks hosts. It has the reason for each, by the id of a machine there.
 type Unanswered map[string]error
 
-func (u Unanswered) Error() string { return errors.Join(u.Unwrap()...).Error() }
+func (u Unanswered) Error() string { return u.Words().String() }
+
+// Words returns the message.
+func (u Unanswered) Words() i18n.Text { return i18n.FromError(errors.Join(u.Unwrap()...)) }
 
 // Unwrap returns the reasons, sorted by host.
 func (u Unanswered) Unwrap() (reasons []error) {

@@ -34,7 +34,8 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	}
 	switch {
 	case plan.Conflict != nil:
-		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)}, p.sayAll(planline.Strings(present.Conflict(*plan.Conflict))...)
+		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)},
+			p.sayAll(planline.Strings(present.Conflict(*plan.Conflict))...)
 	case plan.Rollout != nil && !plan.Settings: // these files are applied already
 		card.Badges = []api.Badge{p.rolloutBadge(*plan.Rollout)}
 		card.Links = []api.PageLink{p.linkTo("Show the rollout", url.Values{"view": {"rollout"}})}
@@ -51,7 +52,8 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	if r, err := p.Rehearse(ctx, query); err == nil { // the plan does not depend on it
 		if section.Cards[0].Output = append(p.sayAll(planline.Strings(present.Visitor(r.Visitor))...), card.Output...); !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
-				Title: p.Say("Simulation"), Lines: p.sayAll(planline.Strings(present.Rehearsal(r))...), Output: present.Timeline(r, timelineWidth, i18n.Text.String),
+				Title: p.Say("Simulation"), Lines: p.sayAll(planline.Strings(present.Rehearsal(r))...),
+				Output: present.Timeline(r, timelineWidth, i18n.Text.String),
 			})
 		}
 	}

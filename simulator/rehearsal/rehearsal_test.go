@@ -114,7 +114,8 @@ if an agent is killed at step 8, check /app2/tomcat/guestbook`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := Rehearse(c.scene)
-			if got := strings.Join(append(planline.Strings(present.Rehearsal(r)), planline.Strings(present.Faults(r))...), "\n"); got != c.want {
+			if got := strings.Join(append(planline.Strings(present.Rehearsal(r)),
+				planline.Strings(present.Faults(r))...), "\n"); got != c.want {
 				t.Errorf("got\n%s\nwant\n%s\nplan\n%s", got, c.want, c.scene.Plan)
 			}
 			if r.Started != r.Of || r.Cuts == 0 {

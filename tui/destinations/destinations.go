@@ -138,7 +138,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 		place.Title += ", managed on " + e.Manager
 		return place
 	}
-	place.Title, place.Needs = place.Title+": "+found.Where, found.Needs
+	place.Title, place.Needs = place.Title+": "+found.Where.String(), found.Needs
 	if e.Manager != "" {
 		place.Title += ", managed on " + e.Manager
 	}
@@ -147,7 +147,8 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 	}
 	if p, err := addPlan(ctx, c, &place, ""); err == nil && p.Blocked() == nil {
 		if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
-			place.Rehearsal, place.Faults = append(planline.Strings(present.Visitor(r.Visitor)), planline.Strings(present.Rehearsal(r))...), planline.Strings(present.Faults(r))
+			place.Rehearsal, place.Faults = append(planline.Strings(present.Visitor(r.Visitor)),
+				planline.Strings(present.Rehearsal(r))...), planline.Strings(present.Faults(r))
 		}
 	}
 	return place

@@ -83,9 +83,11 @@ func EntryOf(e feed.Event) (trace.Entry, bool) {
 			run.Command, run.Origin = e.Run()
 			return trace.Entry{Kind: trace.Operation, Text: e.Text.String(), Problem: e.Cause != "", Run: run}, true
 		}
-		return trace.Entry{Kind: trace.Note, Text: e.Text.String(), Problem: e.What == feed.Alarm}, e.What == feed.Alarm || e.What == feed.Said && e.Machine == ""
+		return trace.Entry{Kind: trace.Note, Text: e.Text.String(), Problem: e.What == feed.Alarm},
+			e.What == feed.Alarm || e.What == feed.Said && e.Machine == ""
 	case e.What == feed.Finished:
-		return trace.Entry{Kind: trace.Operation, Path: e.Path, Text: "refused: " + e.Text.String(), Problem: true}, e.Outcome() == message.Rejected
+		return trace.Entry{Kind: trace.Operation, Path: e.Path, Text: "refused: " + e.Text.String(), Problem: true},
+			e.Outcome() == message.Rejected
 	case e.What == feed.Created:
 		entry.From = ""
 		return entry, true

@@ -300,7 +300,8 @@ func (r *Run) End() live.Work {
 	return func(ctx context.Context, progress func(string)) (err error) {
 		var removal api.Removal
 		r.end("it was taken down", func() {
-			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, func(t i18n.Text) { progress(t.String()) })
+			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{},
+				func(t i18n.Text) { progress(t.String()) })
 			err = errors.Join(err, r.in.Disconnect())
 		})
 		if err == nil && removal.Unclean != nil {

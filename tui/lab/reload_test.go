@@ -60,7 +60,10 @@ func TestFailureIsNotedOnce(t *testing.T) {
 func TestReloadAsksBeforeALoss(t *testing.T) {
 	for _, loss := range []string{"", "another database"} {
 		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
-			text, _ := json.Marshal(api.Plan{Doable: 1, Destroys: 1, Steps: []api.Step{{Do: "restart", Destroy: true, Loss: i18n.Pending(loss)}}})
+			text, _ := json.Marshal(api.Plan{
+				Doable: 1, Destroys: 1,
+				Steps: []api.Step{{Do: "restart", Destroy: true, Loss: i18n.Pending(loss)}},
+			})
 			if r.Endpoint == api.GetRehearsal.Endpoint {
 				text, _ = json.Marshal(api.Rehearsal{Quick: true, Visitor: &visit.Result{Interrupted: true}})
 			}

@@ -10,6 +10,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
@@ -53,7 +54,7 @@ func (provider) Targets() []map[string]string { return []map[string]string{{"han
 
 func (p provider) Properties(manager.Machine, []string) map[string]string { return p.Targets()[0] }
 
-func (provider) Check(context.Context, platform.Check) (string, []api.Requirement) {
+func (provider) Check(context.Context, platform.Check) (i18n.Text, []api.Requirement) {
 	return "here", nil
 }
 

@@ -166,7 +166,7 @@ func (s *story) console(t *testing.T) {
 	placed, logged := false, false
 	follow("state=true&machines=true", func(line string) bool {
 		for _, u := range objects[api.Update](line) {
-			placed = placed || strings.Contains(u.Machines["/back"].Kind, " on "+s.Safe.Name)
+			placed = placed || strings.Contains(u.Machines["/back"].Kind.String(), " on "+s.Safe.Name)
 			logged = logged || len(u.Agent) > 0
 		}
 		return placed && logged

@@ -253,7 +253,8 @@ func (w *ruleWriter) waits() {
 		w.conditions()
 	}
 	if n == 0 && !w.Rule.PerInstance && len(events) > 0 {
-		w.Snippet(2, langquery.KindKeyword, "for each instance", locale.In(w.Language, keywords["for each instance"]), "for each instance ${1:"+esc(events[0].Label)+"}")
+		w.Snippet(2, langquery.KindKeyword, "for each instance", locale.In(w.Language, keywords["for each instance"]),
+			"for each instance ${1:"+esc(events[0].Label)+"}")
 	}
 	if when, _ := w.Find(rule.KeywordWhen); strings.TrimSpace(w.text[min(when.Span.End, w.word):w.word]) != "" {
 		w.next(rule.KeywordThen, "then", "then\n\t${1:"+esc(w.likelyCommand())+"}\nend\n")
@@ -283,7 +284,10 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 		if but[e] {
 			continue
 		}
-		item := langquery.Item{Label: name, Kind: langquery.KindEvent, Detail: locale.In(w.Language, byPlatform), Doc: locale.In(w.Language, platform[name]), Text: e}
+		item := langquery.Item{
+			Label: name, Kind: langquery.KindEvent, Detail: locale.In(w.Language, byPlatform),
+			Doc: locale.In(w.Language, platform[name]), Text: e,
+		}
 		if has {
 			item.Text, item.Snippet = name+"(${1:"+argument+"})", true
 		}

@@ -155,7 +155,10 @@ func (Check) Hints(g langquery.Snapshot, file string, in source.Span) (hints []l
 		if n == 0 || e.KeySpan.Start > in.End || e.ValueSpan.End < in.Start || !strings.HasPrefix(e.Key, "X_") {
 			continue
 		}
-		hints = append(hints, langquery.Hint{At: max(e.KeySpan.End, e.ValueSpan.End), Text: locale.Count(g.Language, n, foundNow, foundNowN), Left: true})
+		hints = append(hints, langquery.Hint{
+			At:   max(e.KeySpan.End, e.ValueSpan.End),
+			Text: locale.Count(g.Language, n, foundNow, foundNowN), Left: true,
+		})
 	}
 	return hints
 }

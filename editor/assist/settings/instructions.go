@@ -103,16 +103,23 @@ func (s spot) parameters(items *render.Items) {
 		suffix = " -> ${1:target}"
 	}
 	if strings.EqualFold(name, "download") && !target {
-		items.Snippet(0, langquery.KindText, "https://", locale.In(s.Language, verbTexts["download"].does), "https://${1:example.org/file.zip}")
+		items.Snippet(0, langquery.KindText, "https://", locale.In(s.Language, verbTexts["download"].does),
+			"https://${1:example.org/file.zip}")
 		return
 	}
 	if target {
 		return
 	}
 	for _, f := range s.siblings() {
-		items.Add(0, langquery.Item{Label: f, Kind: langquery.KindFile, Detail: locale.In(s.Language, fileBeside), Text: render.Escape(f) + suffix, Snippet: true})
+		items.Add(0, langquery.Item{
+			Label: f, Kind: langquery.KindFile, Detail: locale.In(s.Language, fileBeside),
+			Text: render.Escape(f) + suffix, Snippet: true,
+		})
 	}
-	items.Add(1, langquery.Item{Label: "roboconf_tmp_file", Kind: langquery.KindFile, Detail: locale.In(s.Language, fetched), Text: "roboconf_tmp_file" + suffix, Snippet: true})
+	items.Add(1, langquery.Item{
+		Label: "roboconf_tmp_file", Kind: langquery.KindFile,
+		Detail: locale.In(s.Language, fetched), Text: "roboconf_tmp_file" + suffix, Snippet: true,
+	})
 }
 
 // siblings returns the other files of the recipe, relative to its folder.

@@ -154,9 +154,12 @@ var mayReach = []importRule{
 	{"internal/sys/atomicfile", leaf, ""},
 	{"internal/codec/jsonfile", leaf, "internal/sys/atomicfile"},
 	{"internal/sys/boot", leaf, ""},
-	{"cmd/roboconf/internal/checker/...", "it checks folders for commands, which pass in their streams and styles", language + sourceParts + `
+	{
+		"cmd/roboconf/internal/checker/...", "it checks folders for commands, which pass in their streams and styles",
+		language + sourceParts + `
 		editor/... cmd/roboconf/internal/checker cmd/roboconf/internal/excerpt github.com/fsnotify/fsnotify
-		github.com/rivo/uniseg`},
+		github.com/rivo/uniseg`,
+	},
 	{"internal/testing/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		docs/reference
 		server/picture diagram diagram/scene internal/cell

@@ -52,7 +52,7 @@ type Options struct {
 	Quiet     bool      // ssh asks nothing, because the terminal shows something else
 	Platforms platform.Registry
 	Glance    bool // nothing is installed: a host with an older program cannot be asked
-	Progress  func(string)
+	Progress  func(i18n.Text)
 	// CommandLine returns a command about the application, as its user would type it.
 	CommandLine func(words string) string
 	// Pod is the host of a manager in a cluster; nil for SSH. StandIn starts a gateway of this host, see withoutPod.
@@ -67,7 +67,7 @@ func Open(e environment.Environment, o Options) (r *Application, err error) {
 		return nil, i18n.Errorf("%s has no descriptor with the name of the application", o.Dir)
 	}
 	if r.Progress == nil {
-		r.Progress = func(string) {}
+		r.Progress = func(i18n.Text) {}
 	}
 	if o.Pod != nil {
 		r.conn = &Connection{o.Pod}
@@ -114,7 +114,7 @@ func (r *Application) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Progress("copying roboconf to " + r.conn.String())
+	r.Progress(i18n.Textf("copying roboconf to %s", r.conn.String()))
 	return r.conn.Install(ctx, own, programs...)
 }
 
@@ -132,7 +132,7 @@ func (r *Application) admit(ctx context.Context) error {
 		for _, properties := range targets {
 			known, err := access.Admit(ctx, properties, key)
 			if err != nil {
-				r.Progress(err.Error())
+				r.Progress(i18n.FromError(err))
 			}
 			all += known
 		}
@@ -160,8 +160,8 @@ func (r *Application) uninstall(ctx context.Context, volumes bool) error {
 			err = access.Dismiss(ctx, targets, strings.Split(st.Hosts, ","), key)
 		}
 		if err != nil {
-			r.Progress("the key of the manager is deleted; " +
-				"its line stays in authorized_keys on hosts that could not be asked: " + err.Error())
+			r.Progress(i18n.Textf("the key of the manager is deleted; its line stays in authorized_keys on "+
+				"hosts that could not be asked: %s", err))
 		}
 	}
 	r.admitted = false
@@ -197,7 +197,8 @@ func (r *Application) programs(system string) ([]string, error) {
 	own := runtime.GOOS + "/" + runtime.GOARCH
 	dir := cmp.Or(inHome(r.env.Programs), filepath.Dir(self))
 	if r.env.Programs == "" && systems[own] != system {
-		return nil, i18n.Errorf("%s has the system %s, and this program is for %s: unpack the release for that system, and set manager.programs to its folder", r.env.Manager, system, own)
+		return nil, i18n.Errorf("%s has the system %s, and this program is for %s: unpack the release for that "+
+			"system, and set manager.programs to its folder", r.env.Manager, system, own)
 	}
 	var list []string
 	for _, name := range []string{"roboconf", "roboconf-agent"} {

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -68,7 +67,7 @@ func (c *Connection) Dial(program string, arguments ...string) (conn net.Conn, w
 		defer far.Close()
 		// It ends with its input.
 		if err := c.script(context.Background(), arguments, far, untilClosed{far}, &complaints); err != nil {
-			return i18n.Errorf(cmp.Or(strings.TrimSpace(complaints.String()), err.Error()))
+			return errors.New(cmp.Or(strings.TrimSpace(complaints.String()), err.Error()))
 		}
 		return nil
 	})

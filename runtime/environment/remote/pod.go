@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -14,13 +15,13 @@ type Pod interface {
 	// Exists reports whether it is installed.
 	Exists(ctx context.Context) (bool, error)
 	// Install creates it, or brings it in line with the environment. Then it runs.
-	Install(ctx context.Context, progress func(string)) error
+	Install(ctx context.Context, progress func(i18n.Text)) error
 	// Await waits until it runs.
-	Await(ctx context.Context, progress func(string)) error
+	Await(ctx context.Context, progress func(i18n.Text)) error
 	// Unused reports whether it does not run, and has no machines.
 	Unused(ctx context.Context) (bool, error)
 	// Remove removes it. The next one finds the files again if they are kept.
-	Remove(ctx context.Context, keepFiles bool, progress func(string)) error
+	Remove(ctx context.Context, keepFiles bool, progress func(i18n.Text)) error
 }
 
 // withoutPod answers a request unless that needs the pod. While there is none, Options.StandIn answers those that only
@@ -36,7 +37,7 @@ func (r *Application) withoutPod(ctx context.Context, request client.Request, ta
 	}
 	_, removes := request.Parameters.(*api.RemovalRequest)
 	if removes && !exists {
-		r.Progress(r.Pod.String() + " does not exist; a deployment in another namespace or cluster is not found")
+		r.Progress(i18n.Textf("%s does not exist; a deployment in another namespace or cluster is not found", r.Pod.String()))
 	}
 	if removes && exists && r.Pod != nil {
 		// Only a gateway can ask for the confirmation of a protected environment, so the files stay.

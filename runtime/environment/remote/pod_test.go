@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -20,17 +21,17 @@ type pendingPod struct {
 	calls          []string
 }
 
-func (p *pendingPod) String() string                            { return "the pod" }
-func (p *pendingPod) Exists(context.Context) (bool, error)      { return p.exists, nil }
-func (p *pendingPod) Unused(context.Context) (bool, error)      { return p.unused, nil }
-func (p *pendingPod) Await(context.Context, func(string)) error { return errPending }
+func (p *pendingPod) String() string                               { return "the pod" }
+func (p *pendingPod) Exists(context.Context) (bool, error)         { return p.exists, nil }
+func (p *pendingPod) Unused(context.Context) (bool, error)         { return p.unused, nil }
+func (p *pendingPod) Await(context.Context, func(i18n.Text)) error { return errPending }
 
-func (p *pendingPod) Install(context.Context, func(string)) error {
+func (p *pendingPod) Install(context.Context, func(i18n.Text)) error {
 	p.calls = append(p.calls, "install")
 	return nil
 }
 
-func (p *pendingPod) Remove(_ context.Context, keepFiles bool, _ func(string)) error {
+func (p *pendingPod) Remove(_ context.Context, keepFiles bool, _ func(i18n.Text)) error {
 	p.calls = append(p.calls, fmt.Sprint("remove, keep ", keepFiles))
 	return nil
 }
@@ -75,7 +76,7 @@ func TestWhichRequestsChangeThePod(t *testing.T) {
 			c.pod.calls = append(c.pod.calls, "stand-in")
 			return nil
 		}}
-		r := &Application{Options: Options{Pod: &c.pod, Progress: func(string) {}}, standIn: standIn, lent: c.lent}
+		r := &Application{Options: Options{Pod: &c.pod, Progress: func(i18n.Text) {}}, standIn: standIn, lent: c.lent}
 		err := r.send(t.Context(), c.request, nil)
 		if calls := strings.Join(c.pod.calls, "; "); calls != c.calls || !errors.Is(err, c.err) {
 			t.Errorf("%s: %q, %v; want %q, %v", name, calls, err, c.calls, c.err)

@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -39,7 +40,7 @@ func (c *Connection) call(ctx context.Context, in io.Reader, command string, arg
 	var out, complaints bytes.Buffer
 	if err := c.script(ctx, append([]string{command}, arguments...), in, &out, &complaints); err != nil {
 		if text := strings.TrimSpace(complaints.String()); text != "" {
-			err = i18n.Errorf(text[strings.LastIndexByte(text, '\n')+1:])
+			err = errors.New(text[strings.LastIndexByte(text, '\n')+1:])
 		}
 		return nil, i18n.Errorf("%s on %s: %w", command, c, cmp.Or(ctx.Err(), err))
 	}

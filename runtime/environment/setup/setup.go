@@ -5,6 +5,7 @@ package setup
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -152,7 +153,7 @@ func (a Application) say(text i18n.Text, args ...any) string {
 }
 
 func (a Application) errorf(text i18n.Text, args ...any) error {
-	return i18n.Errorf(a.say(text, args...))
+	return errors.New(a.say(text, args...))
 }
 
 // open returns a handler, which the caller must release.

@@ -58,5 +58,5 @@ func describe(topic target.Topic) Topic {
 			return t
 		}
 	}
-	return Topic{Name: topic, Label: i18n.Text(topic)}
+	return Topic{Name: topic, Label: i18n.Raw(string(topic))}
 }

@@ -28,7 +28,10 @@ func kept(t *testing.T) []byte {
 	for range 3 {
 		steps := events(20)
 		for i := range steps {
-			steps[i].History = []Record{{At: noon, Kind: "change", App: "one", Instance: "/vm", Text: i18n.Raw(string(bytes.Repeat([]byte("started "), 20)))}}
+			steps[i].History = []Record{{
+				At: noon, Kind: "change", App: "one", Instance: "/vm",
+				Text: i18n.Raw(string(bytes.Repeat([]byte("started "), 20))),
+			}}
 		}
 		if err := s.Append(steps); err != nil {
 			t.Fatal(err)

@@ -3,13 +3,13 @@ package cloud
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/api"
@@ -18,12 +18,12 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-func (c *provider) Check(ctx context.Context, q platform.Check) (string, []api.Requirement) {
+func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []api.Requirement) {
 	if other := c.other(q.Properties); other != nil {
 		return other.Check(ctx, q)
 	}
 	var quotas []api.Requirement
-	place := strings.TrimSpace(c.machines.Network(q.Properties).Name)
+	place := i18n.FromKey(strings.TrimSpace(c.machines.Network(q.Properties).Name))
 	need := q.Probe(place, func(properties map[string]string) error {
 		err := c.machines.Probe(ctx, properties)
 		if err != nil && target.ClassOf(err) != target.Quota { // a plan without new machines can use a full cloud
@@ -41,10 +41,10 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (string, []api.R
 func (c *provider) checkQuotas(ctx context.Context, properties map[string]string) (needs []api.Requirement) {
 	usages, err := c.machines.Usages(ctx, properties)
 	if err != nil {
-		return []api.Requirement{{Name: "quota", Found: "the quotas are unknown: " + err.Error()}}
+		return []api.Requirement{{Name: "quota", Found: i18n.Textf("the quotas are unknown: %s", err)}}
 	}
 	for _, u := range usages {
-		text := fmt.Sprintf("%s: %d of %d are used, a machine needs %d", u.Name, u.Used, u.Limit, u.Each)
+		text := i18n.Textf("%s: %d of %d are used, a machine needs %d", i18n.FromKey(u.Name), u.Used, u.Limit, u.Each)
 		switch {
 		case u.Limit < 0:
 		case u.Used+u.Each > u.Limit:
@@ -85,7 +85,7 @@ func linksOf(app *model.Application) (links []reach.Link) {
 }
 
 // foreignAddress warns if the address of a manager is none of this host. A router may forward it all the same.
-func foreignAddress(ctx context.Context, address string) []string {
+func foreignAddress(ctx context.Context, address string) []i18n.Text {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil
@@ -95,7 +95,7 @@ func foreignAddress(ctx context.Context, address string) []string {
 	defer cancel()
 	named, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return []string{fmt.Sprintf("warning: this host does not know the name %s of manager.address", host)}
+		return []i18n.Text{i18n.Textf("warning: this host does not know the name %s of manager.address", host)}
 	}
 	own, _ := net.InterfaceAddrs() // without them, it warns
 	for _, a := range own {
@@ -104,6 +104,6 @@ func foreignAddress(ctx context.Context, address string) []string {
 			return nil
 		}
 	}
-	return []string{fmt.Sprintf("warning: %s is no address of this host, so a router must forward the port %s; "+
+	return []i18n.Text{i18n.Textf("warning: %s is no address of this host, so a router must forward the port %s; "+
 		"with connect = ssh in the target, nothing has to reach this host", host, port)}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure"
@@ -46,7 +47,7 @@ func TestReachabilityOfTwoClouds(t *testing.T) {
 		})
 		a := where.reachability(app)
 		where.Close()
-		if got := strings.Join(a.Blockers, "\n"); !strings.Contains(got, tt.barrier) || (got == "") != (tt.barrier == "") {
+		if got := strings.Join(i18n.Strings(a.Blockers), "\n"); !strings.Contains(got, tt.barrier) || (got == "") != (tt.barrier == "") {
 			t.Errorf("%s: %s", tt.name, got)
 		}
 		if tt.barrier == "" && len(a.Ways) == 0 {
@@ -64,7 +65,7 @@ func TestCheckReportsQuotas(t *testing.T) {
 	)
 	_, needs := c.Check(t.Context(), platform.Check{Properties: c.Targets()[0], Named: true})
 	const full = "memory in MB: 900 of 1000 are used, a machine needs 256"
-	if len(needs) != 3 || !needs[0].Fine() || !needs[1].Fine() || needs[2].Problem != full {
+	if len(needs) != 3 || !needs[0].Fine() || !needs[1].Fine() || needs[2].Problem.String() != full {
 		t.Errorf("%+v", needs)
 	}
 }

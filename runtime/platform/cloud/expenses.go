@@ -108,7 +108,7 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		return nil
 	}
 	if _, err := c.checkRivals(ctx, app); errors.Is(err, errLeased) {
-		e.Refused = append(e.Refused, i18n.Pending(err.Error()))
+		e.Refused = append(e.Refused, i18n.FromError(err))
 	} else if err != nil {
 		return err
 	}
@@ -123,13 +123,13 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		}
 		processor, _ := c.machines.Processor(ctx, properties) // Inspect reports a size that does not exist
 		if file := c.AgentFile(processor); processor != "" && processor != runtime.GOARCH && !platform.IsFile(file) {
-			if text := target.MissingAgent(processor, file).Error(); !slices.Contains(e.Refused, i18n.Pending(text)) {
-				e.Refused = append(e.Refused, i18n.Pending(text))
+			if text := i18n.FromError(target.MissingAgent(processor, file)); !slices.Contains(e.Refused, text) {
+				e.Refused = append(e.Refused, text)
 			}
 		}
 		usages, err := c.machines.Usages(ctx, properties)
 		if err != nil {
-			e.Unread = append(e.Unread, i18n.Pending("warning: the quotas are unknown: "+err.Error()))
+			e.Unread = append(e.Unread, i18n.Textf("warning: the quotas are unknown: %s", err))
 		}
 		all.add(element, usages, machines[element])
 	}
@@ -169,14 +169,14 @@ func (all quotas) report(e *api.Expenses) {
 		if q.Limit < 0 {
 			continue
 		}
-		text := fmt.Sprintf("%s: %d of %d are used, %d more are needed", q.Name, q.Used, q.Limit, q.needed)
+		text := i18n.Textf("%s: %d of %d are used, %d more are needed", i18n.FromKey(q.Name), q.Used, q.Limit, q.needed)
 		if lacks := q.Used + q.needed - q.Limit; lacks > 0 && q.needed > 0 {
-			text += fmt.Sprintf(", %d too many", lacks)
-			e.Refused = append(e.Refused, i18n.Pending(text))
+			text = i18n.Textf("%s, %d too many", text, lacks)
+			e.Refused = append(e.Refused, text)
 		} else if float64(q.Used+q.needed) <= nearly*float64(q.Limit) {
-			e.Ample = append(e.Ample, i18n.Pending(text))
+			e.Ample = append(e.Ample, text)
 		}
-		e.Limits = append(e.Limits, i18n.Pending(text))
+		e.Limits = append(e.Limits, text)
 	}
 }
 
@@ -196,13 +196,13 @@ func elastic(source string, dearest price.Bill) (i18n.Text, error) {
 	case limits.Machines == 1 && dearest.Unknown > 0:
 		return "rules may add up to 1 machine, whose cost is unknown", nil
 	case limits.Machines == 1:
-		return i18n.Pending(fmt.Sprintf("rules may add up to 1 machine, for at most %.2f %s more a month",
-			dearest.Month, dearest.Currency)), nil
+		return i18n.Textf("rules may add up to 1 machine, for at most %.2f %s more a month",
+			dearest.Month, dearest.Currency), nil
 	case dearest.Unknown > 0:
-		return i18n.Pending(fmt.Sprintf("rules may add up to %d machines, whose costs are unknown", limits.Machines)), nil
+		return i18n.Textf("rules may add up to %d machines, whose costs are unknown", limits.Machines), nil
 	}
-	return i18n.Pending(fmt.Sprintf("rules may add up to %d machines, for at most %.2f %s more a month",
-		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency)), nil
+	return i18n.Textf("rules may add up to %d machines, for at most %.2f %s more a month",
+		limits.Machines, dearest.Month*float64(limits.Machines), dearest.Currency), nil
 }
 
 // budget compares the costs of a month with a limit; "" for none. A plan without new machines is not refused,
@@ -216,16 +216,16 @@ func budget(e *api.Expenses, text string, machines int) error {
 		return i18n.Errorf("the environment has %s = %q; write a number, in the currency of its prices",
 			target.Budget, text)
 	}
-	share := fmt.Sprintf("%.2f of a budget of %.2f %s a month",
-		e.Bill.Month, most, cmp.Or(e.Bill.Currency, "(no prices)"))
+	share := i18n.Textf("%.2f of a budget of %.2f %s a month",
+		e.Bill.Month, most, cmp.Or(i18n.Raw(e.Bill.Currency), "(no prices)"))
 	if e.Bill.Unknown > 0 {
-		share = "more than " + share
+		share = i18n.Textf("more than %s", share)
 	}
 	switch {
 	case e.Bill.Month > most && machines > 0:
-		e.Refused = append(e.Refused, i18n.Pending("the machines cost "+share))
+		e.Refused = append(e.Refused, i18n.Textf("the machines cost %s", share))
 	case e.Bill.Month > nearly*most, e.Bill.Unknown > 0:
-		e.Warning = i18n.Pending("the machines cost " + share)
+		e.Warning = i18n.Textf("the machines cost %s", share)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/join"
 	"github.com/roboconf/workbench/runtime/target"
@@ -22,11 +23,11 @@ type inspection struct {
 	platform.Inspection
 	paths           []string                     // of its machines
 	properties      map[string]map[string]string // by path
-	notes, blockers []string
+	notes, blockers []i18n.Text
 }
 
 // Inspect implements platform.Inspector.
-func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []string) {
+func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
 	if other, is := c.other(q.Properties).(platform.Inspector); is {
 		return other.Inspect(ctx, q)
 	}
@@ -40,7 +41,7 @@ func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 		}
 	}
 	if err := i.checkUserData(); err != nil {
-		i.blockers = append(i.blockers, err.Error())
+		i.blockers = append(i.blockers, i18n.FromError(err))
 	}
 	if i.probe(ctx) {
 		i.review(ctx)
@@ -85,10 +86,10 @@ func (i *inspection) probe(ctx context.Context) bool {
 		switch err := i.machines.Probe(ctx, p); {
 		case err == nil, target.ClassOf(err) == target.Quota: // Estimate compares the quotas with all new machines
 		case target.MayRetry(err):
-			i.notes = append(i.notes, "warning: the target could not be checked: "+err.Error())
+			i.notes = append(i.notes, i18n.Textf("warning: the target could not be checked: %s", err))
 			return false
 		default:
-			i.blockers = append(i.blockers, err.Error())
+			i.blockers = append(i.blockers, i18n.FromError(err))
 			return false
 		}
 	}
@@ -110,7 +111,7 @@ func (i *inspection) review(ctx context.Context) {
 	key := target.Key{Domain: i.Domain, App: i.Template.App.Descriptor.Name, Scope: i.paths[0]}
 	r, err := reviewer.Review(ctx, target.Spec{Key: key, Origin: i.Origin, Properties: p})
 	if err != nil {
-		i.notes = append(i.notes, "warning: network and firewall could not be checked: "+err.Error())
+		i.notes = append(i.notes, i18n.Textf("warning: network and firewall could not be checked: %s", err))
 		return
 	}
 	if r.OwnFirewall {
@@ -120,17 +121,17 @@ func (i *inspection) review(ctx context.Context) {
 		}
 		i.checkOutsiders(r.PublicMembers)
 	}
-	if len(r.Creates) > 0 {
-		i.notes = append(i.notes, "also created, and removed with the machines: "+strings.Join(r.Creates, ", "))
+	if len(r.Created) > 0 {
+		i.notes = append(i.notes, i18n.Textf("also created, and removed with the machines: %s", i18n.Join(", ", r.Created...)))
 	}
-	for _, text := range r.Warnings {
-		i.notes = append(i.notes, "warning: "+text)
+	for _, text := range r.Cautions {
+		i.notes = append(i.notes, i18n.Textf("warning: %s", text))
 	}
-	i.blockers = append(i.blockers, r.Blockers...)
+	i.blockers = append(i.blockers, r.Refusals...)
 }
 
 // openPorts says what the firewall of the deployment lets in.
-func (i *inspection) openPorts() string {
+func (i *inspection) openPorts() i18n.Text {
 	var order []string
 	machines := map[string][]string{} // by their ports
 	for _, path := range i.paths {
@@ -138,31 +139,31 @@ func (i *inspection) openPorts() string {
 		if len(f.Ports) == 0 {
 			continue
 		}
-		ports := "port " + strings.Trim(fmt.Sprint(f.Ports), "[]")
+		ports := strings.Trim(fmt.Sprint(f.Ports), "[]")
 		if machines[ports] == nil {
 			order = append(order, ports)
 		}
 		machines[ports] = append(machines[ports], path)
 	}
-	open := []string{"SSH"}
+	open := []i18n.Text{"SSH"}
 	for _, ports := range order {
-		open = append(open, ports+" of "+some(machines[ports]))
+		open = append(open, i18n.Textf("port %s of %s", ports, some(machines[ports])))
 	}
 	f, _ := cloud.FirewallOf(i.Inspection.Properties)
-	to := strings.ReplaceAll(strings.Trim(fmt.Sprint(f.Allow), "[]"), " ", ", ")
+	to := i18n.Raw(strings.ReplaceAll(strings.Trim(fmt.Sprint(f.Allow), "[]"), " ", ", "))
 	if slices.ContainsFunc(f.Allow, func(p netip.Prefix) bool { return p.Bits() == 0 }) {
 		to = "the whole internet"
 	}
-	return "open to " + to + ": " + strings.Join(open, "; ")
+	return i18n.Textf("open to %s: %s", to, i18n.Join("; ", open...))
 }
 
 // some names the first machines of a list.
-func some(paths []string) string {
+func some(paths []string) i18n.Text {
 	const most = 4
 	if len(paths) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(paths[:most-1], ", "), len(paths)-most+1)
+		return i18n.Textf("%s and %d more", strings.Join(paths[:most-1], ", "), len(paths)-most+1)
 	}
-	return strings.Join(paths, ", ")
+	return i18n.Pending(strings.Join(paths, ", "))
 }
 
 // checkOutsiders refuses imports that the firewall of the deployment would keep out. publicMembers is that of
@@ -179,7 +180,7 @@ func (i *inspection) checkOutsiders(publicMembers bool) {
 			continue
 		}
 		if to[target.AddressKey] == target.AddressPublic && !publicMembers || place(others[l.From]) != place(to) {
-			i.blockers = append(i.blockers, fmt.Sprintf("%s imports from %s, but does not come from a private address "+
+			i.blockers = append(i.blockers, i18n.Textf("%s imports from %s, but does not come from a private address "+
 				"of its network, so the firewall keeps it out: publish the port with %s, or name a security group of your own",
 				l.From, l.To, target.PortsKey))
 			return
@@ -199,8 +200,8 @@ func (i *inspection) describeManager(ctx context.Context) {
 		return
 	}
 	if !i.EndOf(p).IsZero() {
-		after := cmp.Or(i.machines.Mux[platform.HandlerOf(p)].Describe().AfterPowerOff, "power off")
-		i.notes = append(i.notes, "if the manager is off at the end, machines "+after)
+		after := cmp.Or(i18n.FromKey(i.machines.Mux[platform.HandlerOf(p)].Describe().AfterPowerOff), "power off")
+		i.notes = append(i.notes, i18n.Textf("if the manager is off at the end, machines %s", after))
 	}
 	if address == "" { // a manager on a host of its own has one
 		i.notes = append(i.notes, "while this host sleeps, no rule acts; manager = ssh://HOST avoids that")

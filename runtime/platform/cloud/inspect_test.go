@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -64,7 +65,7 @@ func (s *sky) inspect(t *testing.T, more map[string]string) (notes, blockers str
 	n, b := c.Inspect(t.Context(), platform.Inspection{
 		Template: &template.Template{App: sample(t, "lamp")}, Properties: c.Targets()[0],
 	})
-	return strings.Join(n, "\n"), strings.Join(b, "\n")
+	return strings.Join(i18n.Strings(n), "\n"), strings.Join(i18n.Strings(b), "\n")
 }
 
 func TestThePlanSaysWhatIsOpen(t *testing.T) {

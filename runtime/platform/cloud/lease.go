@@ -125,7 +125,7 @@ func (l *leased) renew(ctx context.Context, app string) error {
 		l.until[app] = time.Now().Add(leaseTime)
 	}
 	if errors.Is(err, errLeased) {
-		err = &target.Error{Op: "create the machine", Class: target.Conflict, Err: err}
+		err = &target.Error{Op: i18n.Key("create the machine"), Class: target.Conflict, Err: err}
 	}
 	return err
 }

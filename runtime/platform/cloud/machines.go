@@ -3,7 +3,6 @@ package cloud
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"sync"
 	"time"
@@ -38,7 +37,7 @@ type machines struct {
 // sighting is what the last calls have found out about a machine.
 type sighting struct {
 	target.Machine           // as its cloud reported it
-	waiting        string    // what the last attempt to connect waits for
+	waiting        i18n.Text // what the last attempt to connect waits for
 	stopped        time.Time // when its cloud last reported it as stopped
 }
 
@@ -101,7 +100,7 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 	}
 	host, err := h.host(s, m)
 	if errors.Is(err, errNotConnected) {
-		m.Phase, m.Activity = target.Creating, h.last(s.Key).waiting
+		m.Phase, m.Waiting = target.Creating, h.last(s.Key).waiting
 		return m, nil
 	}
 	if err != nil {
@@ -109,11 +108,11 @@ func (h *machines) Observe(ctx context.Context, s target.Spec) (target.Machine, 
 	}
 	switch on, err := h.hosts.Observe(ctx, host); {
 	case err != nil: // its tunnel reports the reason
-		m.Activity = waitingForSSH(s.Properties, m.Address, err)
+		m.Waiting = waitingForSSH(s.Properties, m.Address, err)
 	case on.Phase == target.Stopped:
-		m.Phase, m.Reason, m.Activity = on.Phase, on.Reason, "starting its agent"
+		m.Phase, m.Reason, m.Waiting = on.Phase, on.Reason, "starting its agent"
 	case on.Phase != target.Running:
-		m.Phase, m.Activity = target.Creating, "copying the agent"
+		m.Phase, m.Waiting = target.Creating, "copying the agent"
 	}
 	return m, nil
 }
@@ -157,14 +156,14 @@ const sshDelay = 2 * time.Minute
 var errEnded = i18n.Errorf("the time of its environment is over")
 
 // waitingForSSH says what a machine waits for after a failed attempt to connect.
-func waitingForSSH(properties map[string]string, address string, err error) string {
+func waitingForSSH(properties map[string]string, address string, err error) i18n.Text {
 	switch allow := properties[target.AllowKey]; {
 	case target.ClassOf(err) == target.Credentials: // the server runs, but has not got the keys yet
 		return "waiting for cloud-init"
 	case allow != "" && allow != targetkeys.Anywhere:
-		return fmt.Sprintf("waiting for SSH at %s, which is only open to %s", address, allow)
+		return i18n.Textf("waiting for SSH at %s, which is only open to %s", address, allow)
 	}
-	return "waiting for SSH at " + address
+	return i18n.Textf("waiting for SSH at %s", address)
 }
 
 // startAgent makes the next change that a machine needs which the manager knows.

@@ -121,8 +121,8 @@ func (p *promotion) manager() *machines {
 func (p *promotion) up(t *testing.T) (activities []string, err error) {
 	o := p.infra.Options()
 	o.Tell = func(step target.Progress) {
-		if a := step.Machine.Activity; a != "" && (activities == nil || activities[len(activities)-1] != a) {
-			activities = append(activities, a)
+		if a := step.Machine.Waiting; a != "" && (activities == nil || activities[len(activities)-1] != a.String()) {
+			activities = append(activities, a.String())
 		}
 	}
 	m, err := target.Converge(t.Context(), p.manager(), p.spec, target.Up, o)

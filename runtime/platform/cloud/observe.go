@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -16,7 +17,7 @@ func (c *provider) Facts(ctx context.Context, app string, machines []manager.Sta
 		if other, is := c.otherOf(st.Path, st.Component).(platform.Observer); is {
 			maps.Copy(facts, other.Facts(ctx, app, []manager.Status{st}))
 		} else if st.MachineID != "" {
-			facts[st.Path] = api.MachineFacts{Kind: "machine " + st.MachineID}
+			facts[st.Path] = api.MachineFacts{Kind: i18n.Textf("machine %s", st.MachineID)}
 		}
 	}
 	return facts

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -15,7 +16,7 @@ func (c *provider) Remove(ctx context.Context) (err error) {
 		}
 		failed := c.RemoveLeftovers(ctx, c.machines, p)
 		if failed != nil && !target.OverSSH(p) && target.ClassOf(failed) == target.Credentials { // the rights of 7c6d33f
-			c.Say(failed.Error() + "; roboconf orphans shows what is left")
+			c.Say(i18n.Textf("%s; roboconf orphans shows what is left", failed))
 		} else {
 			err = errors.Join(err, failed)
 		}

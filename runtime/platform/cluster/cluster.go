@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
@@ -26,7 +27,7 @@ import (
 type Engine = cluster.Engine
 
 // Platform returns the platform of an engine. name is that of its handler, and the kind of its machines.
-func Platform(name, noun string, engine func() Engine) platform.Platform {
+func Platform(name string, noun i18n.Text, engine func() Engine) platform.Platform {
 	return platform.Platform{
 		Kind: platform.Kind(name), Handlers: []string{name}, Noun: noun,
 		Remote: true, Regional: true, Containers: true, Restarts: true, EmbeddedBroker: true, Recipes: platform.Run, Format: 4,
@@ -155,7 +156,7 @@ func (p *provider) Uses(properties map[string]string, where func(key string) str
 	return list
 }
 
-func (p *provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
+func (p *provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	place := p.engine.Place(c.Properties)
 	probe := func(properties map[string]string) error { return p.engine.Probe(ctx, properties) }
 	return place, []api.Requirement{c.Probe(place, probe)}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -104,11 +105,11 @@ func TestReviewHasTheNewMachines(t *testing.T) {
 	if len(e.reviewed) != 2 || e.reviewed[0].Key.String() != "d/shop/db#1" {
 		t.Errorf("the engine got %v", e.reviewed)
 	}
-	if len(blockers) != 2 || !strings.HasPrefix(blockers[0], "/web/inner is a machine inside") {
+	if len(blockers) != 2 || !strings.HasPrefix(blockers[0].String(), "/web/inner is a machine inside") {
 		t.Errorf("the blockers are %q", blockers)
 	}
 	for _, want := range []string{"moves them: /web;", "after each move: /db", "not use docker.option.run.privileged"} {
-		if !strings.Contains(strings.Join(notes, "\n"), want) {
+		if !strings.Contains(strings.Join(planline.Strings(notes), "\n"), want) {
 			t.Errorf("no note has %q: %q", want, notes)
 		}
 	}

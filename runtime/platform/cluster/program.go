@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
@@ -107,10 +108,13 @@ func mountsOf(described map[string]string) (list []image.Volume) {
 }
 
 // refusal says why a cluster cannot honour a key of a recipe.
-type refusal struct{ key, why string }
+type refusal struct {
+	key string
+	why i18n.Text
+}
 
 // refusals returns what a cluster cannot honour of the images of an application, each at the line of its key.
-func (p *provider) refusals(t *template.Template) (blockers []string) {
+func (p *provider) refusals(t *template.Template) (blockers []i18n.Text) {
 	users := map[string][]string{} // of the named volumes
 	for m := range platform.Machines(t.App) {
 		described, _ := platform.Described(t.App.Graph, m, t.Targets)
@@ -126,7 +130,7 @@ func (p *provider) refusals(t *template.Template) (blockers []string) {
 		own := target.For(p.Target, m.Path, m.Component)
 		for _, r := range slices.Concat(volumeRefusals(described, users), settingRefusals(path.Base(m.Path), own, described)) {
 			place := cmp.Or(lineOf(t, m.Path, r.key), where(model.DockerImageID), m.Path)
-			if text := fmt.Sprintf("%s: the key %s %s", place, r.key, r.why); !slices.Contains(blockers, text) {
+			if text := i18n.Textf("%s: the key %s %s", place, r.key, r.why); !slices.Contains(blockers, text) {
 				blockers = append(blockers, text)
 			}
 		}
@@ -149,23 +153,24 @@ func volumeRefusals(described map[string]string, users map[string][]string) (lis
 	own := targetkeys.VolumesOf(map[string]string{target.VolumesKey: described[model.DockerVolumes]})
 	for _, v := range mountsOf(described) {
 		_, _, invalid := targetkeys.ParseVolume(v.Source + ":" + v.Target)
-		machines, why := slices.Compact(slices.Clone(users[v.Source])), ""
+		machines, why := slices.Compact(slices.Clone(users[v.Source])), i18n.Text("")
 		switch {
 		case v.Kind == image.Bind:
-			why = ", which the nodes of a cluster do not have; copy these files into the image, or use a named volume"
+			why = i18n.Textf("mounts %s, which the nodes of a cluster do not have; copy these files into the "+
+				"image, or use a named volume", v.Source)
 		case len(machines) > 1:
-			why = " on " + api.Few(machines) + ", but in a cluster a volume belongs to one machine"
+			why = i18n.Textf("mounts %s on %s, but in a cluster a volume belongs to one machine", v.Source, api.Few(machines))
 		case len(users[v.Source]) > 1,
 			slices.ContainsFunc(own, func(o targetkeys.Volume) bool { return o.Name == v.Source }):
-			why = " at two folders, but in a cluster a volume has one"
+			why = i18n.Textf("mounts %s at two folders, but in a cluster a volume has one", v.Source)
 		case v.ReadOnly || v.NoCopy:
-			why = " with ro or nocopy, which a cluster does not use"
+			why = i18n.Textf("mounts %s with ro or nocopy, which a cluster does not use", v.Source)
 		case invalid != nil:
-			why = ", which cannot be a volume of a machine: " + invalid.Error()
+			why = i18n.Textf("mounts %s, which cannot be a volume of a machine: %s", v.Source, invalid)
 		default:
 			continue
 		}
-		list = append(list, refusal{image.KeyVolumes, "mounts " + v.Source + why})
+		list = append(list, refusal{image.KeyVolumes, why})
 	}
 	return list
 }
@@ -190,7 +195,7 @@ func settingRefusals(machine string, own, described map[string]string) (list []r
 	} {
 		for _, item := range targetkeys.Items(described[name.property]) {
 			if !cluster.IsHostName(item) && (item != machine || name.key != image.KeyAliases) {
-				list = append(list, refusal{name.key, "has " + item + ", which is no host name of at most 63 characters"})
+				list = append(list, refusal{name.key, i18n.Textf("has %s, which is no host name of at most 63 characters", item)})
 			}
 		}
 	}

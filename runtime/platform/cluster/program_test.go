@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -49,7 +50,7 @@ func TestPropertiesOfAnImage(t *testing.T) {
 }
 
 // reviewReplacement reviews the replacement of /a, beside /b.
-func reviewReplacement(t *testing.T, a, b properties) (blockers []string, e *spy) {
+func reviewReplacement(t *testing.T, a, b properties) (blockers []i18n.Text, e *spy) {
 	vm := &model.Component{Name: "VM", Installer: model.Ref{Name: "target"}, Children: []model.Ref{{Name: "Web"}}}
 	web := []*model.Instance{{Name: "web", Component: "Web"}}
 	g := model.NewGraph([]*model.Component{vm, {Name: "Web"}}, nil)
@@ -95,7 +96,7 @@ func TestRefusalsNameTheKey(t *testing.T) {
 		"recipe:4: the key label.key has a secret":            {{model.DockerLabelPrefix + "key": "${secret:key}"}},
 		"/a: the key hostname has " + strings.Repeat("x", 64): {{model.DockerHostname: strings.Repeat("x", 64)}},
 	} {
-		if got, _ := reviewReplacement(t, machines[0], machines[1]); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+		if got, _ := reviewReplacement(t, machines[0], machines[1]); len(got) != 1 || !strings.HasPrefix(got[0].String(), want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -2,21 +2,22 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
 // Review implements platform.Reviewer.
-func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blockers []string) {
+func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planline.Line, blockers []i18n.Text) {
 	var specs []target.Spec
 	var installing, pushed, volatile, unused []string
 	if blockers = p.refusals(q.Template); blockers != nil { // the engine would report what follows from them
@@ -29,7 +30,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 			continue
 		}
 		if strings.Count(m.Path, "/") > 1 {
-			blockers = append(blockers, m.Path+" is a machine inside another one, which a cluster cannot run")
+			blockers = append(blockers, i18n.Textf("%s is a machine inside another one, which a cluster cannot run", m.Path))
 			continue
 		}
 		described := p.SharedProperties(platform.ModelProperties(g, q.Template.Targets, m.Component))
@@ -42,7 +43,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 		maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, cluster.VariablePrefix) })
 		properties, err := platform.ResolveSecrets(properties)
 		if err != nil { // the user is asked for secrets after the plan
-			return []string{"warning: the cluster is not checked: " + err.Error()}, blockers
+			return []planline.Line{planline.Notef("warning: the cluster is not checked: %s", err)}, blockers
 		}
 		key := target.Key{Domain: p.Domain, App: q.App, Scope: m.Path, Gen: st.Gen + 1}
 		specs = append(specs, target.Spec{
@@ -63,16 +64,26 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (notes, blocke
 	if len(specs) == 0 {
 		return nil, blockers
 	}
-	r, err := p.engine.Review(ctx, specs)
-	if err != nil {
-		r.Blockers = append(r.Blockers, err.Error())
-	}
-	return slices.Concat(r.Notes,
+	lines, refused := p.askEngine(ctx, specs)
+	notes := slices.Concat(
 		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders", volatile),
 		warn("packages that the image lacks are installed again after each move: %s", installing),
 		warn("the registry must have %s; roboconf image push sends it", slices.Compact(slices.Sorted(slices.Values(pushed)))),
 		warn("a cluster does not use %s", slices.Compact(slices.Sorted(slices.Values(unused)))),
-	), append(blockers, r.Blockers...)
+	)
+	return append(lines, planline.Notes(notes)...), append(blockers, refused...)
+}
+
+// askEngine returns the review of the engine.
+func (p *provider) askEngine(ctx context.Context, specs []target.Spec) (lines []planline.Line, blockers []i18n.Text) {
+	r, err := p.engine.Review(ctx, specs)
+	if err != nil {
+		r.Blockers = append(r.Blockers, i18n.FromError(err))
+	}
+	if r.Installs != "" {
+		lines = append(lines, planline.Additionf("%s", r.Installs))
+	}
+	return append(lines, planline.Notes(r.Notes)...), r.Blockers
 }
 
 // unusedOptions returns the options of containers in a model that have no effect in a cluster.
@@ -86,9 +97,9 @@ func unusedOptions(properties map[string]string) (keys []string) {
 }
 
 // warn returns a line about some names, if there are any.
-func warn(format string, names []string) []string {
+func warn(format i18n.Text, names []string) []i18n.Text {
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{"warning: " + fmt.Sprintf(format, api.Few(names))}
+	return []i18n.Text{i18n.Textf("warning: %s", i18n.Textf(format, api.Few(names)))}
 }

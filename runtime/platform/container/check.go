@@ -4,21 +4,21 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // Check checks the engine of a target.
-func (p *Provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
+func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	from := Engines(platform.Deployment{Target: c.Properties})
 	e, err := docker.Connect(ctx, from, "")
 	if err == nil {
 		defer e.Close()
 	}
-	return cmp.Or(from.Known, "containers of this host"), []api.Requirement{CheckEngine(e, err)}
+	return cmp.Or(i18n.Raw(from.Known), "containers of this host"), []api.Requirement{CheckEngine(e, err)}
 }
 
 // Engine is a container engine that has answered.
@@ -32,12 +32,12 @@ func CheckEngine(e Engine, err error) api.Requirement {
 	n := api.Requirement{Name: "container engine"}
 	switch {
 	case errors.Is(err, docker.ErrPermission):
-		n.Problem, n.Fix = err.Error(), "add yourself to the group of the socket, then log in again"
+		n.Problem, n.Fix = i18n.FromError(err), "add yourself to the group of the socket, then log in again"
 	case err != nil:
-		n.Problem = err.Error()
+		n.Problem = i18n.FromError(err)
 		n.Fix = "install and start Docker or Podman, or set DOCKER_HOST; otherwise, machines are processes"
 	default:
-		n.Found = fmt.Sprintf("%s answers, API %s", e.Host(), e.Version())
+		n.Found = i18n.Textf("%s answers, API %s", e.Host(), e.Version())
 	}
 	return n
 }

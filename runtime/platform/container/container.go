@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -104,14 +104,14 @@ func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 }
 
 // Review implements platform.Reviewer. It warns if images cannot call each other by name, as they do under Compose.
-func (p *Provider) Review(ctx context.Context, q platform.Review) (notes, blockers []string) {
+func (p *Provider) Review(ctx context.Context, q platform.Review) (notes []planline.Line, blockers []i18n.Text) {
 	if len(q.Template.Images) == 0 || len(q.Template.App.Instances) < 2 {
 		return nil, nil
 	}
 	_ = withEngine(ctx, p.engines, func(e *docker.Engine) error { // MissingImages reports an engine that is away
 		if e.LacksNames(ctx, p.deployment.Domain) {
-			notes = append(notes, "! the names of machines do not resolve, because Podman has no DNS: "+
-				"install aardvark-dns (for CNI, the plug-in dnsname), then run roboconf down and up")
+			notes = append(notes, planline.Warningf("the names of machines do not resolve, because Podman has no DNS: "+
+				"install aardvark-dns (for CNI, the plug-in dnsname), then run roboconf down and up"))
 		}
 		return nil
 	})
@@ -128,7 +128,7 @@ func (p *Provider) Remove(ctx context.Context) error {
 	p.machines.RemoveKept(ctx, e)
 	err = e.RemoveNetwork(ctx, p.deployment.Domain)
 	if errors.Is(err, docker.ErrNetworkStays) && p.deployment.Progress != nil {
-		p.deployment.Progress(err.Error())
+		p.deployment.Progress(i18n.FromError(err))
 		return nil
 	}
 	return err
@@ -229,7 +229,7 @@ func (p *Provider) Facts(ctx context.Context, app string, machines []manager.Sta
 		if err != nil {
 			continue // it ends, or the engine does not answer: the manager reports that
 		}
-		m := api.MachineFacts{Kind: fmt.Sprintf("container %.12s", st.MachineID), Image: seen.Image, Memory: seen.Memory}
+		m := api.MachineFacts{Kind: i18n.Textf("container %.12s", st.MachineID), Image: seen.Image, Memory: seen.Memory}
 		for _, inner := range slices.Sorted(maps.Keys(seen.Ports)) {
 			m.Ports = append(m.Ports, api.Port{Inner: inner, Outer: seen.Ports[inner]})
 		}

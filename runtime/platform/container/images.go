@@ -47,7 +47,7 @@ func checkProperties(t *template.Template) (err error) {
 			later := len(secret.References(value)) > 0 || strings.Contains(value, "{{") // known when it is created
 			if f.Severe && !later && !told[text] {
 				told[text] = true
-				err = errors.Join(err, i18n.Errorf(text))
+				err = errors.Join(err, errors.New(text))
 			}
 		}
 	}
@@ -100,11 +100,11 @@ func (p *Provider) Uses(properties map[string]string, where func(key string) str
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: where(key)})
 		}
 		if key == model.DockerReads {
-			what := "use more of this host than the project: " + strings.ReplaceAll(value, "\n", ", ")
+			what := i18n.Textf("use more of this host than the project: %s", strings.ReplaceAll(value, "\n", ", "))
 			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
 		if _, mounts := mounted[key]; mounts || docker.OpensHost(key, value) {
-			what := "open this host to the machine: " + value
+			what := i18n.Textf("open this host to the machine: %s", value)
 			list = append(list, trust.Use{What: what, Line: line, Where: where(key)})
 		}
 	}
@@ -120,7 +120,7 @@ func ImageUses(properties map[string]string, where func(key string) string) []tr
 	}
 	const key = "docker.image"
 	return []trust.Use{{
-		What: "install packages with this host's network, by programs of the image " + on,
+		What: i18n.Textf("install packages with this host's network, by programs of the image %s", on),
 		Line: key + " = " + properties[key], Where: where(key),
 	}}
 }

@@ -202,7 +202,7 @@ func BootOf(source string, p map[string]string) (b Boot, plain bool, err error) 
 	case !slices.Contains([]string{"", "download", "image"}, install):
 		err = i18n.Errorf("%s must be download or image, not %q", target.AgentInstall, install)
 	case conflicts != nil:
-		err = i18n.Errorf(conflicts[0].Key + " " + conflicts[0].Text())
+		err = i18n.Errorf(i18n.Textf("%s %s", conflicts[0].Key, conflicts[0].Text()))
 	case extra != "":
 		b.Extra, err = platform.ReadExtra(source, extra)
 	}

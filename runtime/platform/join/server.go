@@ -94,7 +94,8 @@ func Start(c Config) (*Server, error) {
 	s.offer()
 	s.secure = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{own}}
 	if s.listener, err = net.Listen("tcp", c.Listen); err != nil {
-		return nil, i18n.Errorf("serve machines of clouds: %w; another program may use the port, or choose another one in the environment", err)
+		return nil, i18n.Errorf("serve machines of clouds: %w; another program may use the port, or choose "+
+			"another one in the environment", err)
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	s.requests = queue{conns: make(chan net.Conn), done: s.ctx.Done(), at: s.listener.Addr()}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -151,7 +152,7 @@ func (p provider) Targets() []map[string]string {
 
 func (p provider) Properties(manager.Machine, []string) map[string]string { return p.Targets()[0] }
 
-func (p provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
+func (p provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	probe := func(map[string]string) error { return p.handler.Probe(ctx, p.Targets()[0]) }
 	return "memory", []api.Requirement{c.Probe("memory", probe)}
 }

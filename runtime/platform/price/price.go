@@ -132,10 +132,10 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 }
 
 // String says what all parts cost in an hour and in a month; "" if nothing costs money.
-func (b Bill) String() string { return b.Until(0) }
+func (b Bill) String() string { return b.Until(0).String() }
 
 // Until is String, and adds what they cost until their end, unless the time that is left is 0.
-func (b Bill) Until(left time.Duration) string {
+func (b Bill) Until(left time.Duration) i18n.Text {
 	hour, month, rest := amount(b.During(time.Hour)), fmt.Sprintf("%.2f", b.Month), amount(b.During(left))
 	switch { // whole sentences, because they are translated
 	case len(b.Lines) == 0:
@@ -143,13 +143,13 @@ func (b Bill) Until(left time.Duration) string {
 	case b.Date == "" || b.Unknown > 0 && b.Month == 0:
 		return "costs are unknown"
 	case b.Unknown > 0 && left > 0:
-		return fmt.Sprintf("costs more than %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
+		return i18n.Textf("costs more than %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
 	case b.Unknown > 0:
-		return fmt.Sprintf("costs more than %v %v an hour, %v a month", hour, b.Currency, month)
+		return i18n.Textf("costs more than %v %v an hour, %v a month", hour, b.Currency, month)
 	case left > 0:
-		return fmt.Sprintf("costs %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
+		return i18n.Textf("costs %v %v an hour, %v a month, %v until its end", hour, b.Currency, month, rest)
 	}
-	return fmt.Sprintf("costs %v %v an hour, %v a month", hour, b.Currency, month)
+	return i18n.Textf("costs %v %v an hour, %v a month", hour, b.Currency, month)
 }
 
 // amount formats money. A small amount gets a third decimal, so that it does not look free.
@@ -161,7 +161,7 @@ func amount(money float64) string {
 }
 
 // Details lists the parts that have a price with the date of the prices, then the other parts.
-func (b Bill) Details() (lines []string) {
+func (b Bill) Details() (lines []i18n.Text) {
 	var priced, unknown []string
 	for _, l := range b.Lines {
 		if text := fmt.Sprintf("%d × %s", l.Count, l.What); l.Unknown {
@@ -171,21 +171,21 @@ func (b Bill) Details() (lines []string) {
 		}
 	}
 	if priced != nil {
-		lines = append(lines, fmt.Sprintf("prices of %s: %s", b.Date, strings.Join(priced, "; ")))
+		lines = append(lines, i18n.Textf("prices of %s: %s", b.Date, strings.Join(priced, "; ")))
 	}
 	if unknown != nil {
-		lines = append(lines, "without a price: "+strings.Join(unknown, "; "))
+		lines = append(lines, i18n.Textf("without a price: %s", strings.Join(unknown, "; ")))
 	}
 	return lines
 }
 
 // Sum says what all parts cost together.
-func (b Bill) Sum() string {
+func (b Bill) Sum() i18n.Text {
 	switch {
 	case b.Date == "":
 		return "price unknown"
 	case b.Unknown > 0:
-		return fmt.Sprintf("more than %.2f %s a month", b.Month, b.Currency)
+		return i18n.Textf("more than %.2f %s a month", b.Month, b.Currency)
 	}
-	return fmt.Sprintf("%.2f %s a month", b.Month, b.Currency)
+	return i18n.Textf("%.2f %s a month", b.Month, b.Currency)
 }

@@ -6,6 +6,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -45,7 +46,7 @@ func TestBill(t *testing.T) {
 		var b Bill
 		b.Add(table, small)
 		b.Add(table, small)
-		if got := b.Until(8*time.Hour) + "\n" + strings.Join(b.Details(), "\n"); got != c.want {
+		if got := b.Until(8*time.Hour).String() + "\n" + strings.Join(i18n.Strings(b.Details()), "\n"); got != c.want {
 			t.Errorf("%q\n%s\nwant\n%s", c.text, got, c.want)
 		}
 	}

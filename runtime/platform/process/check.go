@@ -3,10 +3,11 @@ package process
 import (
 	"context"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
-func (p provider) Check(context.Context, platform.Check) (string, []api.Requirement) {
+func (p provider) Check(context.Context, platform.Check) (i18n.Text, []api.Requirement) {
 	return "processes of this host", []api.Requirement{{Name: "this host", Found: "nothing else is needed"}}
 }

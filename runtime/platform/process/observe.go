@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
@@ -81,7 +81,7 @@ func (p provider) Facts(_ context.Context, app string, machines []manager.Status
 		var run struct{ Pid int }
 		text, err := os.ReadFile(filepath.Join(p.dir(p.Key(app, st)), runFile))
 		if err == nil && json.Unmarshal(text, &run) == nil && run.Pid != 0 {
-			facts[st.Path] = api.MachineFacts{Kind: fmt.Sprintf("process %d", run.Pid), Memory: used[run.Pid]}
+			facts[st.Path] = api.MachineFacts{Kind: i18n.Textf("process %d", run.Pid), Memory: used[run.Pid]}
 		}
 	}
 	return facts

@@ -26,7 +26,7 @@ func TestFolderOfAMachineIsObserved(t *testing.T) {
 		t.Fatal(err)
 	}
 	facts := p.Facts(t.Context(), "shop", []manager.Status{st})
-	if facts["/vm"].Kind != "process 4711" || !Platform().Recognize(p.Deployment) {
+	if facts["/vm"].Kind.String() != "process 4711" || !Platform().Recognize(p.Deployment) {
 		t.Errorf("%+v", facts)
 	}
 	var got []api.AgentLine

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -66,7 +67,7 @@ func (p provider) Properties(m manager.Machine, agent []string) map[string]strin
 }
 
 // RemoveDamaged implements platform.Sweeper.
-func (p provider) RemoveDamaged(ctx context.Context, progress func(string)) error {
+func (p provider) RemoveDamaged(ctx context.Context, progress func(i18n.Text)) error {
 	return p.machines.DestroyDamaged(ctx, progress)
 }
 

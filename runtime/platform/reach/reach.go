@@ -4,11 +4,11 @@
 package reach
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -24,13 +24,13 @@ type Link struct{ From, To string }
 
 // Answer says how machines reach each other, for users.
 type Answer struct {
-	Ways     []string // how they do
-	Blockers []string // what cannot work, with what helps
+	Ways     []i18n.Text // how they do
+	Blockers []i18n.Text // what cannot work, with what helps
 }
 
 const (
-	cure      = "write address = public into its target, or the same network = NAME into both targets if a VPN connects them"
-	cureInner = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
+	fix      i18n.Text = "write address = public into its target, or the same network = NAME into both targets if a VPN connects them"
+	fixInner i18n.Text = "put it elsewhere, or write the same network = NAME into both targets if a router connects them"
 )
 
 // Check returns an answer for the machines of an environment. manager is the address HOST:PORT by which those that
@@ -42,8 +42,8 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 		networks[m.Path] = m.Network
 	}
 	a.broker(machines, manager)
-	said := map[string]bool{}
-	say := func(to *[]string, text string) {
+	said := map[i18n.Text]bool{}
+	say := func(to *[]i18n.Text, text i18n.Text) {
 		if !said[text] {
 			said[text] = true
 			*to = append(*to, text)
@@ -55,13 +55,16 @@ func Check(machines []Machine, links []Link, manager string) Answer {
 		switch {
 		case !importer || !exporter || l.From == l.To || from.Name == to.Name:
 		case to.Public:
-			say(&a.Ways, fmt.Sprintf("%s reaches %s by public addresses", from.Name, to.Name))
+			say(&a.Ways, i18n.Textf("%s reaches %s by public addresses", i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		case to.Inner:
-			say(&a.Blockers, fmt.Sprintf("%s imports from %s, whose address is private to %s: %s", l.From, l.To, to.Name, cureInner))
+			say(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
+				l.From, l.To, i18n.FromKey(to.Name), fixInner))
 		case to.Closed || from.Far:
-			say(&a.Blockers, fmt.Sprintf("%s imports from %s, whose address is private to %s: %s", l.From, l.To, to.Name, cure))
+			say(&a.Blockers, i18n.Textf("%s imports from %s, whose address is private to %s: %s",
+				l.From, l.To, i18n.FromKey(to.Name), fix))
 		default:
-			say(&a.Ways, fmt.Sprintf("%s reaches %s by private addresses, if your network connects them", from.Name, to.Name))
+			say(&a.Ways, i18n.Textf("%s reaches %s by private addresses, if your network connects them",
+				i18n.FromKey(from.Name), i18n.FromKey(to.Name)))
 		}
 	}
 	return a
@@ -77,14 +80,14 @@ func (a *Answer) broker(machines []Machine, manager string) {
 		if m.Joins && !slices.Contains(names, m.Network.Name) {
 			names = append(names, m.Network.Name)
 			if m.Network.Far && isPrivate(manager) {
-				a.Blockers = append(a.Blockers, fmt.Sprintf(
+				a.Blockers = append(a.Blockers, i18n.Textf(
 					"%s cannot reach its manager at %s, a private address: "+
 						"write connect = ssh into its target, or set manager.address to a public one", m.Network.Name, manager))
 			}
 		}
 	}
 	if len(names) > 0 && a.Blockers == nil {
-		a.Ways = append(a.Ways, fmt.Sprintf("%s: machines must reach their manager at %s", strings.Join(names, ", "), manager))
+		a.Ways = append(a.Ways, i18n.Textf("%s: machines must reach their manager at %s", strings.Join(names, ", "), manager))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -36,7 +37,10 @@ func TestCheck(t *testing.T) {
 	} {
 		machines := []Machine{{"/a", tt.from, true}, {"/b", tt.to, true}}
 		a := Check(machines, []Link{{"/a", "/b"}, {"/a", "/b"}, {"/a", "/a"}, {"/a", "/unknown"}}, "")
-		for _, got := range [][2]string{{strings.Join(a.Ways, "|"), tt.ways}, {strings.Join(a.Blockers, "|"), tt.barrier}} {
+		for _, got := range [][2]string{
+			{strings.Join(i18n.Strings(a.Ways), "|"), tt.ways},
+			{strings.Join(i18n.Strings(a.Blockers), "|"), tt.barrier},
+		} {
 			if !strings.Contains(got[0], got[1]) || (got[0] == "") != (got[1] == "") || strings.Contains(got[0], "|") {
 				t.Errorf("%s: %q, want %q", tt.name, got[0], got[1])
 			}
@@ -48,8 +52,8 @@ func TestManager(t *testing.T) {
 	machines := []Machine{{"/a", ireland, true}, {"/b", ireland, true}, {"/c", laptop, true}, {"/d", public, false}}
 	const way = "Amazon eu-west-1, containers: machines must reach their manager at "
 	for manager, want := range map[string]Answer{
-		"manager.example.org:28568": {Ways: []string{way + "manager.example.org:28568"}},
-		"203.0.113.7:28568":         {Ways: []string{way + "203.0.113.7:28568"}},
+		"manager.example.org:28568": {Ways: i18n.PendingAll([]string{way + "manager.example.org:28568"})},
+		"203.0.113.7:28568":         {Ways: i18n.PendingAll([]string{way + "203.0.113.7:28568"})},
 		"":                          {},
 	} {
 		if a := Check(machines, nil, manager); !slices.Equal(a.Ways, want.Ways) || a.Blockers != nil {

@@ -2,9 +2,9 @@ package ssh
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
 )
@@ -26,7 +26,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 		}
 		places.Hosts[m.Path] = m.MachineID
 		if named := sshtarget.NamedHost(properties, m.Path); named != "" && named != m.MachineID {
-			places.Notes = append(places.Notes, fmt.Sprintf(
+			places.Notes = append(places.Notes, i18n.Textf(
 				"warning: %s stays on %s; it moves to %s when it is undeployed and pushed again",
 				m.Path, m.MachineID, named))
 		}
@@ -44,10 +44,10 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 		return places
 	}
 	if lists[true] != nil {
-		places.Notes = append(places.Notes, "hosts: "+strings.Join(lists[true], ", "))
+		places.Notes = append(places.Notes, i18n.Textf("hosts: %s", strings.Join(lists[true], ", ")))
 	}
 	if lists[false] != nil {
-		places.Notes = append(places.Notes, "hosts, if they are free: "+strings.Join(lists[false], ", "))
+		places.Notes = append(places.Notes, i18n.Textf("hosts, if they are free: %s", strings.Join(lists[false], ", ")))
 	}
 	return places
 }

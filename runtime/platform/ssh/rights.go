@@ -2,10 +2,10 @@ package ssh
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/platform"
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
@@ -13,7 +13,7 @@ import (
 
 // warnWithoutSudo returns a warning if machines were created without sudo, which new ones would have. resolved is as
 // for resolve.
-func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, resolved map[string]string) []string {
+func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, resolved map[string]string) []i18n.Text {
 	misses := make([]bool, len(q.Machines))
 	var work sync.WaitGroup
 	for i, m := range q.Machines {
@@ -34,7 +34,7 @@ func (p *Provider) warnWithoutSudo(ctx context.Context, q platform.Placement, re
 	if paths == nil {
 		return nil
 	}
-	return []string{fmt.Sprintf("warning: these machines were created without sudo, and stay without it: %s; "+
+	return []i18n.Text{i18n.Textf("warning: these machines were created without sudo, and stay without it: %s; "+
 		"to use sudo, remove all machines with %s, then push again", strings.Join(paths, ", "),
 		shellword.Join("roboconf", "destroy", q.App, "--at", p.deployment.Origin.Environment))}
 }

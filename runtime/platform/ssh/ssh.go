@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"runtime"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -142,9 +143,9 @@ func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 }
 
 // Check implements platform.Provider.
-func (p *Provider) Check(ctx context.Context, c platform.Check) (string, []api.Requirement) {
+func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	place := cmp.Or(c.Properties["embedded.ip"], sshtarget.Name)
-	return place, []api.Requirement{c.Probe(place, func(properties map[string]string) error {
+	return i18n.Pending(place), []api.Requirement{c.Probe(i18n.Pending(place), func(properties map[string]string) error {
 		if !c.Named {
 			return p.machines.Probe(ctx, properties)
 		}
@@ -157,7 +158,7 @@ func (p *Provider) Check(ctx context.Context, c platform.Check) (string, []api.R
 }
 
 // Inspect implements platform.Inspector.
-func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []string) {
+func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
 	properties := maps.Clone(q.Properties)
 	if !resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
 		return nil, nil
@@ -165,17 +166,17 @@ func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, b
 	asksPassword := q.Properties[sshtarget.PasswordKey] != "" && properties[sshtarget.PasswordKey] == ""
 	problems, err := p.machines.Inspect(ctx, properties)
 	if err != nil {
-		blockers = append(blockers, err.Error())
+		blockers = append(blockers, i18n.FromError(err))
 	}
 	for _, problem := range problems {
 		switch {
 		case asksPassword && (errors.Is(problem, sshtarget.ErrNoSudo) || errors.Is(problem, sshtarget.ErrHidden)):
 		case problem.Severity == sshtarget.Denied && q.Unadmitted:
-			notes = append(notes, problem.Host+" is not checked: the manager gets access to it with the push")
+			notes = append(notes, i18n.Textf("%s is not checked: the manager gets access to it with the push", problem.Host))
 		case problem.Severity == sshtarget.Denied, problem.Severity == sshtarget.Unfit:
-			blockers = append(blockers, problem.Error())
+			blockers = append(blockers, i18n.FromError(problem))
 		default:
-			notes = append(notes, "warning: "+problem.Error())
+			notes = append(notes, i18n.Textf("warning: %s", problem))
 		}
 	}
 	return notes, blockers
@@ -186,7 +187,7 @@ func (p *Provider) Facts(_ context.Context, _ string, machines []manager.Status)
 	facts := map[string]api.MachineFacts{}
 	for _, st := range machines {
 		if st.MachineID != "" {
-			facts[st.Path] = api.MachineFacts{Kind: "host " + st.MachineID}
+			facts[st.Path] = api.MachineFacts{Kind: i18n.Textf("host %s", st.MachineID)}
 		}
 	}
 	return facts

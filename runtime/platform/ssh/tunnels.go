@@ -123,7 +123,7 @@ func (c *tunnels) keep(ctx context.Context, key target.Key) {
 // reasonOf returns an error without the name of its machine.
 func reasonOf(err error) error {
 	if known := (*target.Error)(nil); errors.As(err, &known) && !errors.Is(err, target.ErrSuperseded) {
-		return i18n.Errorf(known.Reason())
+		return i18n.Errorf(known.ReasonWords())
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	azcloud "github.com/Azure/azure-sdk-for-go/sdk/azcore/cloud"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -54,7 +55,7 @@ func New(dial cloud.Dial) *Handler {
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, mostData)
 	// Only Resource Manager deallocates a machine (Azure, "States and billing status of Azure Virtual Machines").
-	d.AfterPowerOff = "power off, but stay allocated and cost the full price until they are removed"
+	d.AfterPowerOff = i18n.Key("power off, but stay allocated and cost the full price until they are removed")
 	return d
 }
 

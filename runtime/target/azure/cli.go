@@ -24,7 +24,7 @@ func runCLI(ctx context.Context, result any, arguments ...string) error {
 	cmd.WaitDelay = time.Second // az leaves a process behind for its telemetry
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
-		return i18n.Errorf(strings.TrimSpace(string(exit.Stderr)))
+		return errors.New(strings.TrimSpace(string(exit.Stderr)))
 	}
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return err

@@ -40,41 +40,41 @@ var (
 )
 
 // failure converts an error to an Error with its class (TG-114); nil stays nil.
-func failure(op string, s target.Spec, err error) error {
+func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		return err
 	}
-	e := &target.Error{Op: op, Target: Name, Scope: s.Key.Scope, Err: err}
+	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
 	var answer *azcore.ResponseError
 	var login *azidentity.AuthenticationFailedError
 	var network net.Error
 	switch {
 	case errors.Is(err, errNested):
-		e.Class, e.Advice = target.Invalid, "use another target for it"
+		e.Class, e.Fix = target.Invalid, "use another target for it"
 	case errors.Is(err, errOthers):
-		e.Class, e.Advice = target.Invalid, "choose another "+keyVolumeName
+		e.Class, e.Fix = target.Invalid, "choose another "+keyVolumeName
 	case errors.Is(err, errForeign):
-		e.Class, e.Advice = target.Conflict, "remove it yourself if it is not needed"
+		e.Class, e.Fix = target.Conflict, "remove it yourself if it is not needed"
 	case errors.Is(err, errTaken), errors.Is(err, errUsed):
 		e.Class, e.Retry = target.Conflict, true
 	case errors.Is(err, errSize):
-		e.Class, e.Advice = target.NotFound, "choose another "+keySize+" or "+keyLocation
+		e.Class, e.Fix = target.NotFound, "choose another "+keySize+" or "+keyLocation
 	case errors.Is(err, errElsewhere), errors.Is(err, errUnfit):
-		e.Class, e.Advice = target.Invalid, "correct the target's properties"
+		e.Class, e.Fix = target.Invalid, "correct the target's properties"
 	case errors.Is(err, errUnregistered):
-		e.Class, e.Advice = target.Invalid, register
+		e.Class, e.Fix = target.Invalid, register
 	case errors.Is(err, errImage), errors.Is(err, errSubnet), errors.Is(err, errSubscription),
 		errors.Is(err, errLocation):
 		e.Class = target.NotFound
 	case errors.Is(err, errQuota):
-		e.Class, e.Advice = target.Quota, moreQuota
+		e.Class, e.Fix = target.Quota, moreQuota
 	case errors.Is(err, errNoCLI):
-		e.Class, e.Advice = target.Credentials, "install the Azure CLI first, then run az login"
+		e.Class, e.Fix = target.Credentials, "install the Azure CLI first, then run az login"
 	case errors.Is(err, errLogin):
-		e.Class, e.Advice = target.Credentials, "run az login, or give the account with "+keySecret
+		e.Class, e.Fix = target.Credentials, "run az login, or give the account with "+keySecret
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		e.Class, e.Retry = target.Timeout, true
 	case errors.As(err, &login):
@@ -108,13 +108,13 @@ func refused(e *target.Error, login *azidentity.AuthenticationFailedError) {
 		e.Class, e.Retry, e.Wait = target.Unavailable, true, waitOf(r)
 		return
 	}
-	e.Class, e.Advice = target.Credentials, "check "+keyTenant+", "+keyClient+" and "+keySecret
+	e.Class, e.Fix = target.Credentials, "check "+keyTenant+", "+keyClient+" and "+keySecret
 	var body struct {
 		Description string `json:"error_description"`
 	}
 	if text, err := runtime.Payload(r); err == nil && json.Unmarshal(text, &body) == nil && body.Description != "" {
 		reason, _, _ := strings.Cut(body.Description, "Trace ID:") // identifiers follow
-		e.Err = i18n.Errorf(strings.TrimSpace(reason))
+		e.Err = errors.New(strings.TrimSpace(reason))
 	}
 }
 
@@ -132,7 +132,7 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	message := messageOf(answer)
 	e.Err = i18n.Errorf("%s: %s", answer.ErrorCode, message)
 	if answer.ErrorCode == "" {
-		e.Err = i18n.Errorf(message)
+		e.Err = errors.New(message)
 	}
 	e.Code = answer.ErrorCode
 	if r := answer.RawResponse; r != nil {
@@ -141,13 +141,13 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	status := answer.StatusCode
 	switch {
 	case quotaCode.MatchString(e.Code), e.Code == "OperationNotAllowed" && strings.Contains(strings.ToLower(message), "quota"):
-		e.Class, e.Advice = target.Quota, moreQuota
+		e.Class, e.Fix = target.Quota, moreQuota
 	case busyCode.MatchString(e.Code):
 		e.Class, e.Retry = target.Conflict, true
 	case e.Code == "MissingSubscriptionRegistration":
-		e.Class, e.Advice = target.Invalid, register
+		e.Class, e.Fix = target.Invalid, register
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		e.Class, e.Advice = target.Credentials, "check the account and its rights: docs/clouds/azure.md"
+		e.Class, e.Fix = target.Credentials, "check the account and its rights: docs/clouds/azure.md"
 	case status == http.StatusTooManyRequests:
 		e.Class, e.Retry = target.Throttled, true
 	case status == http.StatusNotFound && e.Code == "": // from a proxy
@@ -162,7 +162,7 @@ func answered(e *target.Error, answer *azcore.ResponseError) {
 	case status >= http.StatusInternalServerError:
 		e.Class, e.Retry = target.Unavailable, true
 	case status >= http.StatusBadRequest:
-		e.Class, e.Advice = target.Invalid, "correct the target's properties"
+		e.Class, e.Fix = target.Invalid, "correct the target's properties"
 	}
 }
 

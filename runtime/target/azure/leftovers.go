@@ -9,6 +9,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/resources/armresources"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -170,7 +171,7 @@ func (at site) holdsOtherKinds(ctx context.Context) (bool, error) {
 
 // Remove implements target.Cleaner.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	op := "remove the " + l.Kind
+	op := i18n.Textf("remove the %s", l.Kind)
 	spec := target.Spec{Key: l.Key, ID: l.ID, Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {

@@ -25,14 +25,17 @@ type site struct {
 }
 
 // site reads the properties and connects.
-func (h *Handler) site(op string, spec target.Spec) (site, error) {
+func (h *Handler) site(op i18n.Text, spec target.Spec) (site, error) {
 	s, r := h.read(spec.Properties)
-	if err := r.Err(op, spec.Key.Scope); err != nil {
+	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return site{}, err
 	}
 	c, err := h.connect(s)
 	if err != nil { // nothing was sent, so a setting is wrong
-		return site{}, &target.Error{Op: op, Target: Name, Scope: spec.Key.Scope, Class: target.Invalid, Err: err, Advice: "correct the target's properties"}
+		return site{}, &target.Error{
+			Op: i18n.Key(op), Target: Name, Scope: spec.Key.Scope, Class: target.Invalid,
+			Err: err, Fix: "correct the target's properties",
+		}
 	}
 	at := site{settings: s, clients: c, spec: spec, group: s.groupOf(spec.Key), name: nameOf(spec.Key)}
 	if id, problem := arm.ParseResourceID(spec.ID); problem == nil {

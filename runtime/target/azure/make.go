@@ -14,6 +14,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v7"
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -70,7 +71,10 @@ const mostData = 65535
 func (at site) customData() (*string, error) {
 	data, err := cloud.UserData(at.spec.UserData, mostData)
 	if err != nil {
-		return nil, &target.Error{Op: "create the machine", Target: Name, Scope: at.spec.Key.Scope, Class: target.Invalid, Err: err}
+		return nil, &target.Error{
+			Op: i18n.Key("create the machine"), Target: Name, Scope: at.spec.Key.Scope,
+			Class: target.Invalid, Err: err,
+		}
 	}
 	return to.Ptr(base64.StdEncoding.EncodeToString(data)), nil
 }

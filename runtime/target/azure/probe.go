@@ -75,8 +75,8 @@ func (at site) probeMachine(ctx context.Context) error {
 
 // checkFit returns an error if Azure would refuse the virtual machine, when its address and volumes are paid for.
 func (s settings) checkFit(z size, i imageFacts) error {
-	unfit := func(format string, a ...any) error {
-		return i18n.Errorf("%w: "+format, append([]any{errUnfit}, a...)...)
+	unfit := func(format i18n.Text, a ...any) error {
+		return i18n.Errorf(i18n.Textf("%%w: %s", format), append([]any{errUnfit}, a...)...)
 	}
 	switch {
 	case z.processor != "" && i.processor != "" && z.processor != i.processor:

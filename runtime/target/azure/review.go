@@ -78,13 +78,13 @@ func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, 
 	}
 	r := target.Review{OwnFirewall: at.ownsFirewall()}
 	if at.settings.group == "" {
-		r.Creates = append(r.Creates, "a resource group")
+		r.Created = append(r.Created, "a resource group")
 	}
 	if at.vnet == "" {
-		r.Creates = append(r.Creates, "a network")
+		r.Created = append(r.Created, "a network")
 	}
 	if r.OwnFirewall {
-		r.Creates = append(r.Creates, "security groups")
+		r.Created = append(r.Created, "security groups")
 	}
 	g, err := at.readGiven(patient(ctx))
 	err = failure(op, spec, err)
@@ -95,7 +95,7 @@ func (h *Handler) Review(ctx context.Context, spec target.Spec) (target.Review, 
 			at.reviewGroup(&r, group, g.addresses())
 		}
 	case class == target.NotFound, class == target.Invalid:
-		r.Blockers, err = []string{err.Error()}, nil
+		r.Refusals, err = []i18n.Text{i18n.FromError(err)}, nil
 	}
 	return r, err
 }
@@ -114,7 +114,7 @@ func (g given) addresses() netip.Prefix {
 
 // reviewRoutes adds what keeps connections from machines whatever the rules of their groups are.
 func (at site) reviewRoutes(r *target.Review, g given) {
-	warn := func(format string, a ...any) { r.Warnings = append(r.Warnings, fmt.Sprintf(format, a...)) }
+	warn := func(format i18n.Text, a ...any) { r.Cautions = append(r.Cautions, i18n.Textf(format, a...)) }
 	// A subnet without that field is older than private subnets (Azure, "Default outbound access").
 	if s := g.subnet; !at.public && s != nil && s.NatGateway == nil && s.RouteTable == nil &&
 		s.DefaultOutboundAccess != nil && !*s.DefaultOutboundAccess {
@@ -150,15 +150,15 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 	members := flow{subnet: subnet, peer: subnet, inside: true, first: 1, last: 65535}
 	for _, members.outbound = range []bool{false, true} {
 		if v := judge(group, members); v.passes != extentAll {
-			text := "keeps machines from reaching each other on all ports"
-			r.Warnings = append(r.Warnings, missingRule(group, v, text, members, []string{subnet.String()}))
+			const text = "keeps machines from reaching each other on all ports"
+			r.Cautions = append(r.Cautions, missingRule(group, v, text, members, []string{subnet.String()}))
 		}
 	}
 	for _, port := range []int{80, 443} {
 		out := flow{outbound: true, subnet: subnet, peer: anywhere, protocol: "tcp", first: port, last: port}
 		if v := judge(group, out); v.passes == extentNone {
-			text := fmt.Sprintf("keeps machines from downloading packages by port %d", port)
-			r.Warnings = append(r.Warnings, missingRule(group, v, text, out, []string{"Internet"}))
+			text := i18n.Textf("keeps machines from downloading packages by port %d", port)
+			r.Cautions = append(r.Cautions, missingRule(group, v, text, out, []string{"Internet"}))
 		}
 	}
 	for _, port := range at.firewall.Open() {
@@ -176,19 +176,19 @@ func (at site) reviewGroup(r *target.Review, group *armnetwork.SecurityGroup, su
 		if lacking == nil || port.Protocol == "sctp" {
 			continue
 		}
-		text := fmt.Sprintf("does not open port %s to %s", port, strings.Join(lacking, ", "))
+		text := i18n.Textf("does not open port %s to %s", port, strings.Join(lacking, ", "))
 		text = missingRule(group, worst, text, in, lacking)
 		if best == extentNone && at.firewall.SSH && port == cloud.SSHPort {
-			r.Blockers = append(r.Blockers, text)
+			r.Refusals = append(r.Refusals, text)
 		} else {
-			r.Warnings = append(r.Warnings, text)
+			r.Cautions = append(r.Cautions, text)
 		}
 	}
 }
 
 // missingRule says what a group does, and returns the command that allows a flow with some peers. The group then has
 // the priority of that rule as taken, so that the next command gets another one.
-func missingRule(group *armnetwork.SecurityGroup, v verdict, does string, f flow, peers []string) string {
+func missingRule(group *armnetwork.SecurityGroup, v verdict, does i18n.Text, f flow, peers []string) i18n.Text {
 	priority := v.freePriority(group)
 	if group.Properties == nil {
 		group.Properties = &armnetwork.SecurityGroupPropertiesFormat{}
@@ -207,7 +207,7 @@ func missingRule(group *armnetwork.SecurityGroup, v verdict, does string, f flow
 		protocol, ports = strings.ToUpper(f.protocol[:1])+f.protocol[1:], fmt.Sprint(f.first)
 	}
 	// Names of groups have no quotes (Azure, "Naming rules and restrictions for Azure resources").
-	return fmt.Sprintf("the security group %[1]s %[2]s; add the rule: az network nsg rule create -g '%[3]s' "+
+	return i18n.Textf("the security group %[1]s %[2]s; add the rule: az network nsg rule create -g '%[3]s' "+
 		"--nsg-name %[1]s -n roboconf-%[4]d --priority %[4]d --direction %[5]s --protocol '%[6]s' "+
 		"--%[7]s-address-prefixes %[8]s --destination-port-ranges '%[9]s'",
 		text(group.Name), does, in, priority, direction, protocol, side, strings.Join(peers, " "), ports)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/azure/azuretest"
 )
@@ -38,63 +39,73 @@ func TestReview(t *testing.T) {
 		{name: "complete", more: group, rules: []object{ssh, web}},
 		{
 			name: "no SSH", more: group, rules: []object{web, rule(200, "Allow Inbound Tcp 22 10.0.0.0/8")},
-			blockers: []string{
+			blockers: i18n.Strings(i18n.PendingAll([]string{
 				"the security group open does not open port 22 to 0.0.0.0/0; add the rule: " +
 					"az network nsg rule create -g 'shops' --nsg-name open -n roboconf-4096 --priority 4096 " +
 					"--direction Inbound --protocol 'Tcp' " +
 					"--source-address-prefixes 0.0.0.0/0 --destination-port-ranges '22'",
-			},
+			})),
 		},
 		{
 			name: "SSH for some", more: group, rules: []object{rule(100, "Allow Inbound Tcp 22 203.0.113.7")},
-			warnings: []string{
+			warnings: i18n.Strings(i18n.PendingAll([]string{
 				"port 22 to 0.0.0.0/0", "--priority 4095 --direction Inbound --protocol 'Tcp'",
-			},
+			})),
 		},
 		{
 			name: "SSH for the allowed", more: append([]string{target.AllowKey, "203.0.113.7"}, group...),
 			rules: []object{rule(100, "Allow Inbound Tcp 22 203.0.113.0/24"), web},
 		},
-		{name: "members", more: group, rules: []object{ssh, web, rule(111, "Deny Inbound * * *")}, warnings: []string{
-			"reaching each other on all ports; add the rule: az network nsg rule create -g 'shops' --nsg-name open " +
-				"-n roboconf-109 --priority 109 --direction Inbound --protocol '*' " +
-				"--source-address-prefixes 10.80.0.0/16",
-		}},
+		{
+			name: "members", more: group, rules: []object{ssh, web, rule(111, "Deny Inbound * * *")},
+			warnings: i18n.Strings(i18n.PendingAll([]string{
+				"reaching each other on all ports; add the rule: az network nsg rule create -g 'shops' --nsg-name open " +
+					"-n roboconf-109 --priority 109 --direction Inbound --protocol '*' " +
+					"--source-address-prefixes 10.80.0.0/16",
+			})),
+		},
 		{name: "members first", more: group, rules: []object{
 			rule(4000, "Deny Inbound * * *"), ssh, web, rule(300, "Allow Inbound * * VirtualNetwork"),
 		}},
 		{
 			name: "no packages", more: group, rules: []object{ssh, web, rule(500, "Deny Outbound Tcp 443 Internet")},
-			warnings: []string{"--priority 499 --direction Outbound --protocol 'Tcp' --destination-address-prefixes"},
+			warnings: i18n.Strings(i18n.PendingAll([]string{"--priority 499 --direction Outbound --protocol " +
+				"'Tcp' --destination-address-prefixes"})),
 		},
 		{
 			name: "group of the subnet", more: network, subnet: onSubnet, rules: []object{web},
-			blockers: []string{"port 22"},
+			blockers: i18n.Strings(i18n.PendingAll([]string{"port 22"})),
 		},
 		{
 			name: "private subnet", more: private, subnet: object{"defaultOutboundAccess": false},
-			warnings: []string{"the subnet web has no way out", "connected to it reach port 22, 80"},
+			warnings: i18n.Strings(i18n.PendingAll([]string{"the subnet web has no way out", "connected to it reach port 22, 80"})),
 		},
 		{
 			name: "gateway", more: private,
 			subnet:   object{"defaultOutboundAccess": false, "natGateway": object{"id": "nat"}},
-			warnings: []string{"no public address"},
+			warnings: i18n.Strings(i18n.PendingAll([]string{"no public address"})),
 		},
-		{name: "join", more: []string{target.ConnectKey, "join"}, warnings: []string{"port 80 is closed from outside"}},
+		{
+			name: "join", more: []string{target.ConnectKey, "join"},
+			warnings: i18n.Strings(i18n.PendingAll([]string{"port 80 is closed from outside"})),
+		},
 		{name: "join without SSH", more: append([]string{target.ConnectKey, "join"}, group...), rules: []object{web}},
-		{name: "SCTP", more: []string{target.PortsKey, "9:9/sctp"}, warnings: []string{"port 9/sctp stays closed"}},
-		{name: "missing", more: []string{keySecurityGroup, "other"}, blockers: []string{"ResourceNotFound"}},
+		{
+			name: "SCTP", more: []string{target.PortsKey, "9:9/sctp"},
+			warnings: i18n.Strings(i18n.PendingAll([]string{"port 9/sctp stays closed"})),
+		},
+		{name: "missing", more: []string{keySecurityGroup, "other"}, blockers: i18n.Strings(i18n.PendingAll([]string{"ResourceNotFound"}))},
 		{
 			name: "elsewhere", more: append([]string{keyLocation, "eastus"}, network...),
-			blockers: []string{"the network shop is in another location: westeurope, not eastus"},
+			blockers: i18n.Strings(i18n.PendingAll([]string{"the network shop is in another location: westeurope, not eastus"})),
 		},
 	} {
 		w := azuretest.New()
 		shops(t, w, c.subnet, c.rules...)
 		usual := []string{target.ConnectKey, "ssh", keyGroup, "shops", target.PortsKey, "80:80"}
 		r, err := handler(t, w).Review(t.Context(), spec(properties(append(usual, c.more...)...)))
-		if err != nil || !slices.EqualFunc(r.Warnings, c.warnings, strings.Contains) ||
-			!slices.EqualFunc(r.Blockers, c.blockers, strings.Contains) || w.Changes() != nil {
+		if err != nil || !slices.EqualFunc(i18n.Strings(r.Cautions), c.warnings, strings.Contains) ||
+			!slices.EqualFunc(i18n.Strings(r.Refusals), c.blockers, strings.Contains) || w.Changes() != nil {
 			t.Errorf("%s: %+v, %v", c.name, r, err)
 		}
 	}
@@ -102,7 +113,7 @@ func TestReview(t *testing.T) {
 
 func TestReviewNamesWhatIsCreated(t *testing.T) {
 	r, err := handler(t, azuretest.New()).Review(t.Context(), spec(overSSH()))
-	if err != nil || !r.OwnFirewall || strings.Join(r.Creates, ", ") != "a resource group, a network, security groups" {
+	if err != nil || !r.OwnFirewall || strings.Join(i18n.Strings(r.Created), ", ") != "a resource group, a network, security groups" {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -10,7 +10,10 @@ func Describe(handler string, userData int) target.Description {
 	about, _ := targetkeys.Find(handler)
 	d := target.Description{Handler: handler, UserData: userData, Help: about.Does.String(), Properties: []target.Property{target.Waits()}}
 	for _, k := range about.Keys {
-		p := target.Property{Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String(), Required: k.Required, Secret: k.Secret}
+		p := target.Property{
+			Key: k.Name, Type: k.TypeName(), Default: k.Default, Help: k.Does.String(),
+			Required: k.Required, Secret: k.Secret,
+		}
 		if k.Legacy != "" {
 			p.Aliases = []string{k.Legacy}
 		}

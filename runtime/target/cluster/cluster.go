@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -25,7 +26,7 @@ type Engine interface {
 	target.VolumeKeeper
 
 	// Place names the cluster of a target for users. It needs no network.
-	Place(properties map[string]string) string
+	Place(properties map[string]string) i18n.Text
 	// Review says what the engine would do with all new machines of a plan. They have no user data. One with an ID
 	// replaces the machine with that ID, which ends first. It only reads.
 	Review(ctx context.Context, machines []target.Spec) (Review, error)
@@ -42,14 +43,15 @@ type Engine interface {
 
 // Review has the lines of a plan. They must not change while the cluster stays the same.
 type Review struct {
-	Notes    []string // what is created; those that begin with "warning: " are risks
-	Blockers []string // what the engine would refuse, and what to do
+	Installs i18n.Text   // the step that installs the manager; "" for none
+	Notes    []i18n.Text // what is created, and risks
+	Blockers []i18n.Text // what the engine would refuse, and what to do
 }
 
 // Facts describe a machine for users.
 type Facts struct {
-	Kind      string // such as "pod lamp-front-0 on node1"
-	Node      string // "" while it has none
+	Kind      i18n.Text // such as "pod lamp-front-0 on node1"
+	Node      string    // "" while it has none
 	Image     string
 	Memory    int64 // its limit in bytes; 0 for none
 	Endpoints []Endpoint

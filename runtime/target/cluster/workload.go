@@ -98,7 +98,7 @@ func WorkloadOf(s target.Spec) (w Workload, err error) {
 
 func invalid(s target.Spec, key string, err error) error {
 	return &target.Error{
-		Op: "describe the machine", Target: s.Properties["handler"], Scope: s.Key.Scope, Class: target.Invalid,
+		Op: i18n.Key("describe the machine"), Target: s.Properties["handler"], Scope: s.Key.Scope, Class: target.Invalid,
 		Err: i18n.Errorf("%s: %w", key, err),
 	}
 }

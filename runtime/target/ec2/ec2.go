@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
@@ -97,7 +98,7 @@ func (h *Handler) Client() *http.Client { return h.http }
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, userDataLimit)
-	d.AfterPowerOff = "terminate; kept volumes still cost"
+	d.AfterPowerOff = i18n.Key("terminate; kept volumes still cost")
 	return d
 }
 

@@ -1,9 +1,9 @@
 package ec2
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"strings"
 
@@ -42,7 +42,7 @@ var noSpot = []string{"InsufficientInstanceCapacity", "MaxSpotInstanceCountExcee
 type kind struct {
 	class  target.Class
 	retry  bool
-	advice string
+	advice i18n.Text
 }
 
 const (
@@ -52,19 +52,19 @@ const (
 	subnetAdvice = "set ec2.subnet, or run: aws ec2 create-default-vpc --region %s"
 )
 
-func loginAdvice(profile string) string {
+func loginAdvice(profile string) i18n.Text {
 	if profile == "default" {
 		return "run aws configure, or aws sso login"
 	}
-	return fmt.Sprintf("run aws configure --profile %s, or aws sso login --profile %s", profile, profile)
+	return i18n.Textf("run aws configure --profile %s, or aws sso login --profile %s", profile, profile)
 }
 
 // codes are those of the developer guide, "Error codes for the Amazon EC2 API". The ends of the others tell their class, see
 // kindOf.
 var codes = map[string]kind{
-	"AuthFailure": {target.Credentials, false, keysAdvice}, "InvalidClientTokenId": {target.Credentials, false, keysAdvice},
-	"MissingAuthenticationToken": {target.Credentials, false, keysAdvice}, "IncompleteSignature": {target.Credentials, false, keysAdvice},
-	"SignatureDoesNotMatch": {target.Credentials, false, keysAdvice},
+	"AuthFailure": {target.Credentials, false, ""}, "InvalidClientTokenId": {target.Credentials, false, ""},
+	"MissingAuthenticationToken": {target.Credentials, false, ""}, "IncompleteSignature": {target.Credentials, false, ""},
+	"SignatureDoesNotMatch": {target.Credentials, false, ""},
 	"RequestExpired":        {target.Credentials, false, "log in again if the credentials are temporary, or correct the clock of this host"},
 	unauthorized:            {target.Credentials, false, rightsAdvice},
 	"OptInRequired":         {target.Credentials, false, rightsAdvice},
@@ -72,8 +72,8 @@ var codes = map[string]kind{
 
 	// These are those of other services, which are asked for quotas and temporary credentials.
 	"AccessDeniedException": {target.Credentials, false, rightsAdvice}, "AccessDenied": {target.Credentials, false, rightsAdvice},
-	"ExpiredTokenException": {target.Credentials, false, keysAdvice}, "UnrecognizedClientException": {target.Credentials, false, keysAdvice},
-	"InvalidSignatureException": {target.Credentials, false, keysAdvice}, "TooManyRequestsException": {target.Throttled, true, ""},
+	"ExpiredTokenException": {target.Credentials, false, ""}, "UnrecognizedClientException": {target.Credentials, false, ""},
+	"InvalidSignatureException": {target.Credentials, false, ""}, "TooManyRequestsException": {target.Throttled, true, ""},
 
 	"RequestLimitExceeded": {target.Throttled, true, ""}, "Throttling": {target.Throttled, true, ""}, "EC2ThrottledException": {target.Throttled, true, ""},
 
@@ -142,45 +142,46 @@ func (c *session) failure(err error) error {
 	switch {
 	case errors.As(err, &api):
 		k := kindOf(api, status)
-		e.Code, e.Class, e.Retry, e.Advice = api.ErrorCode(), k.class, k.retry, k.advice
+		e.Code, e.Class, e.Retry, e.Fix = api.ErrorCode(), k.class, k.retry, k.advice
 		said, _, _ := strings.Cut(api.ErrorMessage(), " Encoded authorization failure message:")
 		if op := (*smithy.OperationError)(nil); e.Code == unauthorized && errors.As(err, &op) {
-			e.Advice = "the account needs more rights for ec2:" + op.OperationName + ", see docs/clouds/ec2.md"
+			e.Fix = i18n.Textf("the account needs more rights for ec2:%s, see docs/clouds/ec2.md", op.OperationName)
 		}
-		e.Err = short{said + " (" + e.Code + ")", err}
+		e.Err = short{i18n.Textf("%s (%s)", said, e.Code), err}
 	case errors.Is(err, errNested):
-		e.Class, e.Advice = target.Invalid, "use another target for it"
+		e.Class, e.Fix = target.Invalid, "use another target for it"
 	case errors.Is(err, errInvalid):
 		e.Class = target.Invalid
 	case errors.Is(err, errMissing), errors.Is(err, errGone):
 		e.Class = target.NotFound
 	case errors.Is(err, errNoDefaultNetwork):
-		e.Class, e.Advice = target.NotFound, fmt.Sprintf(subnetAdvice, c.region)
+		e.Class, e.Fix = target.NotFound, i18n.Textf(subnetAdvice, c.region)
 	case errors.Is(err, errZone):
-		e.Class, e.Advice = target.Conflict, "set "+keyZone+" to the zone of the volume, and create the machine again"
+		e.Class, e.Fix = target.Conflict, "set "+keyZone+" to the zone of the volume, and create the machine again"
 	case errors.Is(err, errBusy), errors.Is(err, errDeleting):
 		e.Class, e.Retry = target.Conflict, true
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.As(err, &network) && network.Timeout():
 		e.Class, e.Retry, e.Err = target.Timeout, true, short{"the service did not answer in time", err}
 	case errors.Is(err, errAccount), strings.Contains(err.Error(), "get credentials"): // the SDK has no type for it
-		e.Class, e.Advice = target.Credentials, keysAdvice
+		e.Class = target.Credentials
 	default:
 		e.Class, e.Retry = target.Unavailable, true
 	}
 	if e.Class == target.Credentials && c.profile != "" {
 		c.forget()
-		if e.Advice == keysAdvice {
-			e.Advice = "check " + keyProfile + "; " + loginAdvice(c.profile)
-		}
+		e.Fix = cmp.Or(e.Fix, i18n.Textf("check %s; %s", keyProfile, loginAdvice(c.profile)))
+	} else if e.Class == target.Credentials {
+		e.Fix = cmp.Or(e.Fix, keysAdvice)
 	}
 	return e
 }
 
 // short replaces the text of an error. errors.Is still finds the original one.
 type short struct {
-	text string
+	text i18n.Text
 	error
 }
 
-func (s short) Error() string { return s.text }
-func (s short) Unwrap() error { return s.error }
+func (s short) Error() string    { return s.text.String() }
+func (s short) Words() i18n.Text { return s.text }
+func (s short) Unwrap() error    { return s.error }

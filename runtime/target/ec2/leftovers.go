@@ -6,6 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -40,7 +41,7 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 
 // Remove implements target.Cleaner. What has no labels of its key is not touched.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	c, err := h.open(ctx, "remove the "+l.Kind+" "+l.ID, target.Spec{Key: l.Key, Properties: properties})
+	c, err := h.open(ctx, i18n.Textf("remove the %s %s", l.Kind, l.ID), target.Spec{Key: l.Key, Properties: properties})
 	if err != nil {
 		return err
 	}

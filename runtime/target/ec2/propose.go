@@ -115,11 +115,11 @@ func (p *proposer) askProfile(ctx context.Context) error {
 	if err == nil {
 		return nil
 	}
-	reason := short{fmt.Sprintf("there is no valid login for the profile %s", p.profile), err}
+	reason := short{i18n.Textf("there is no valid login for the profile %s", p.profile), err}
 	if slices.Contains(names, p.profile) {
-		reason.text += ": " + err.Error()
+		reason.text = i18n.Textf("%s: %s", reason.text, err)
 	}
-	return &target.Error{Op: p.op, Target: Name, Class: target.Credentials, Err: reason, Advice: loginAdvice(p.profile)}
+	return &target.Error{Op: p.op, Target: Name, Class: target.Credentials, Err: reason, Fix: loginAdvice(p.profile)}
 }
 
 func (p *proposer) askRegion(ctx context.Context) error {

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -51,9 +52,9 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 		return nil, c.failure(err)
 	}
 	names := map[string]string{
-		"true": "virtual processors, spot or on demand", "only": "virtual processors of spot machines",
+		"true": i18n.Key("virtual processors, spot or on demand"), "only": i18n.Key("virtual processors of spot machines"),
 	}
-	u := target.Usage{Name: cmp.Or(names[c.spot], "virtual processors"), Each: size.cores}
+	u := target.Usage{Name: cmp.Or(names[c.spot], i18n.Key("virtual processors")), Each: size.cores}
 	var accounts []string
 	for _, spot := range map[string][]bool{"false": {false}, "true": {false, true}, "only": {true}}[c.spot] {
 		code := quotaOf(c.size, spot)

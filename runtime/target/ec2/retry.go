@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -56,7 +57,7 @@ func (c *session) whileSettling(ctx context.Context, do func() error) error {
 	}
 	err := c.h.repeat(ctx, func(err error) bool { return slices.Contains(races, codeOf(err)) }, do)
 	if slices.Contains(races, codeOf(err)) {
-		return short{errBusy.Error() + ": a new security group is not ready (" + codeOf(err) + ")", errBusy}
+		return short{i18n.Textf("%s: a new security group is not ready (%s)", errBusy, codeOf(err)), errBusy}
 	}
 	return err
 }

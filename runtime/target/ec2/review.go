@@ -3,12 +3,12 @@ package ec2
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -21,12 +21,12 @@ type review struct {
 	place    types.Subnet
 }
 
-func (r *review) warn(format string, args ...any) {
-	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+func (r *review) warn(format i18n.Text, args ...any) {
+	r.Cautions = append(r.Cautions, i18n.Textf(format, args...))
 }
 
-func (r *review) block(format string, args ...any) {
-	r.Blockers = append(r.Blockers, fmt.Sprintf(format, args...))
+func (r *review) block(format i18n.Text, args ...any) {
+	r.Refusals = append(r.Refusals, i18n.Textf(format, args...))
 }
 
 // Review implements target.Reviewer. It reads neither network ACLs nor what a launch template says.
@@ -74,7 +74,7 @@ func (c *session) review(ctx context.Context, r *review) (err error) {
 }
 
 func (r *review) checkOwnGroups() {
-	r.Creates, r.OwnFirewall = []string{"security groups"}, true
+	r.Created, r.OwnFirewall = []i18n.Text{"security groups"}, true
 	for _, p := range r.firewall.Ports {
 		if p.Protocol == "sctp" {
 			r.warn("%s opens all ports of SCTP, because security groups cannot tell them apart", p)
@@ -126,7 +126,7 @@ func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
 
 func (r *review) checkExit(way exit) {
 	id := *r.place.SubnetId
-	const advice = "give it a route to an internet gateway, or set ec2.subnet to another subnet"
+	const advice i18n.Text = "give it a route to an internet gateway, or set ec2.subnet to another subnet"
 	hasPublic := r.mayAskForAddress() || r.elastic != "" || aws.ToBool(r.place.MapPublicIpOnLaunch)
 	switch {
 	case way == noExit && r.overSSH:

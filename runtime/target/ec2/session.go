@@ -32,19 +32,19 @@ type session struct {
 
 // open reads the properties and the credentials. The SDK must not try again: that is decided in one place, which tells
 // users about it (target.Decide).
-func (h *Handler) open(ctx context.Context, op string, s target.Spec) (*session, error) {
+func (h *Handler) open(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
 	return h.openWith(ctx, op, s, noRetries())
 }
 
 // openRetrying is open for calls outside a convergence. Those that are throttled are repeated.
-func (h *Handler) openRetrying(ctx context.Context, op string, s target.Spec) (*session, error) {
+func (h *Handler) openRetrying(ctx context.Context, op i18n.Text, s target.Spec) (*session, error) {
 	return h.openWith(ctx, op, s, h.whenThrottled())
 }
 
-func (h *Handler) openWith(ctx context.Context, op string, s target.Spec, retryer aws.Retryer) (*session, error) {
+func (h *Handler) openWith(ctx context.Context, op i18n.Text, s target.Spec, retryer aws.Retryer) (*session, error) {
 	read, r := h.read(s.Properties)
-	c := &session{settings: read, h: h, op: op, spec: s, retryer: retryer}
-	if err := r.Err(op, s.Key.Scope); err != nil {
+	c := &session{settings: read, h: h, op: i18n.Key(op), spec: s, retryer: retryer}
+	if err := r.Err(i18n.Key(op), s.Key.Scope); err != nil {
 		return c, err
 	}
 	return c, c.failure(c.login(ctx))

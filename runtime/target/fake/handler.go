@@ -91,7 +91,8 @@ func (h *handler) create(s target.Spec) (*machine, error) {
 	}
 	want, _ := h.read(s.Properties)
 	if h.script.Quota > 0 && len(h.machines)+want.size > h.script.Quota {
-		return nil, failed(target.Quota, i18n.Errorf("%d of %d machines are used, %d more are needed", len(h.machines), h.script.Quota, want.size))
+		return nil, failed(target.Quota, i18n.Errorf("%d of %d machines are used, %d more are needed", len(h.machines),
+			h.script.Quota, want.size))
 	}
 	h.made[s.Key]++
 	id := fnv.New64a()
@@ -283,7 +284,10 @@ func (h *handler) scripted(op string, k target.Key) (now, late error) {
 			h.second, h.inSecond = second, 0
 		}
 		if h.inSecond++; h.inSecond > h.script.Rate {
-			return &target.Error{Class: target.Throttled, Err: i18n.Errorf("too many calls"), Wait: second.Add(time.Second).Sub(h.now())}, nil
+			return &target.Error{
+				Class: target.Throttled, Err: i18n.Errorf("too many calls"),
+				Wait: second.Add(time.Second).Sub(h.now()),
+			}, nil
 		}
 	}
 	for n, f := range h.script.Failures {

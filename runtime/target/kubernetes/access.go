@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
@@ -23,12 +24,12 @@ func (h *Handler) Facts(ctx context.Context, s target.Spec) (f cluster.Facts, er
 		}
 		pod = cmp.Or(pod, podOf(set))
 		own := containerOf(pod.Spec)
-		f = cluster.Facts{Kind: "pod " + pod.Name, Image: own.Image, Memory: own.Resources.Limits["memory"].Milli() / 1000}
+		f = cluster.Facts{Kind: i18n.Textf("pod %s", pod.Name), Image: own.Image, Memory: own.Resources.Limits["memory"].Milli() / 1000}
 		if f.Node = pod.Spec.NodeName; f.Node != "" {
-			f.Kind += " on " + f.Node
+			f.Kind = i18n.Textf("%s on %s", f.Kind, f.Node)
 		}
-		if waiting != "" {
-			f.Kind += ", " + waiting
+		if waiting.Text != "" {
+			f.Kind = i18n.Join(", ", f.Kind, waiting.Text)
 		}
 		service := &kubeapi.Service{}
 		if _, err = c.Get(ctx, set.Name, service); service.OwnedBy(set) {

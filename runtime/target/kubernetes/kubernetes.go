@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -74,13 +73,13 @@ func locationOf(properties map[string]string) location {
 }
 
 // Place implements cluster.Engine.
-func (*Handler) Place(properties map[string]string) string {
+func (*Handler) Place(properties map[string]string) i18n.Text {
 	l := locationOf(properties)
 	place := cmp.Or(l.context, l.server, "the current context")
 	if l.namespace != "" {
 		place += ", namespace " + l.namespace
 	}
-	return "Kubernetes (" + place + ")"
+	return i18n.Textf("Kubernetes (%s)", place)
 }
 
 func (h *Handler) client(properties map[string]string) (*kubeapi.Client, error) {
@@ -127,7 +126,7 @@ func (h *Handler) Close() {
 
 // call runs an operation with the client of a machine, and names both in its error. If the credentials are refused, the
 // operation runs once more with new ones.
-func (h *Handler) call(op string, s target.Spec, run func(*kubeapi.Client) error) error {
+func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) error) error {
 	c, err := h.client(s.Properties)
 	if err == nil {
 		err = run(c)
@@ -144,7 +143,7 @@ func (h *Handler) call(op string, s target.Spec, run func(*kubeapi.Client) error
 	if e, is := errors.AsType[*target.Error](err); is {
 		named = *e
 	}
-	named.Op, named.Target, named.Scope = op, Name, s.Key.Scope
+	named.Op, named.Target, named.Scope = i18n.Key(op), Name, s.Key.Scope
 	return &named
 }
 
@@ -182,21 +181,21 @@ func checkRights(ctx context.Context, c *kubeapi.Client) error {
 	if len(denied) == 0 {
 		return err
 	}
-	who := "the manager"
+	who := i18n.Text("the manager")
 	if c.Context != "" {
-		who = "the user of the context " + c.Context
+		who = i18n.Textf("the user of the context %s", c.Context)
 	}
 	return &target.Error{
-		Class: target.Credentials, Code: string(kubeapi.NoRight), Advice: kubeapi.RoleAdvice,
+		Class: target.Credentials, Code: string(kubeapi.NoRight), Fix: kubeapi.RoleAdvice,
 		Err: i18n.Errorf("in the namespace %s, %s may not %s", c.Namespace, who, few(denied)),
 	}
 }
 
 // few lists the first of some names.
-func few(names []string) string {
+func few(names []string) i18n.Text {
 	const most = 6
 	if len(names) > most+1 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+		return i18n.Textf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 	}
-	return strings.Join(names, ", ")
+	return i18n.Pending(strings.Join(names, ", "))
 }

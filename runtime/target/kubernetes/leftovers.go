@@ -86,7 +86,7 @@ func (h *Handler) Leftovers(
 
 // Remove implements target.Cleaner. It refuses what is in use again.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	return h.call("remove the "+l.Kind+" "+l.ID, target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+	return h.call(i18n.Textf("remove the %s %s", l.Kind, l.ID), target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
 		kinds := leftoverKinds()
 		at := slices.IndexFunc(kinds, func(k leftoverKind) bool { return k.name == l.Kind })
 		if at < 0 {

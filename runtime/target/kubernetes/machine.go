@@ -3,7 +3,6 @@ package kubernetes
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -25,7 +24,7 @@ func find(ctx context.Context, c *kubeapi.Client, s target.Spec) (*kubeapi.State
 
 // existing is call for a machine that must exist.
 func (h *Handler) existing(
-	ctx context.Context, op string, s target.Spec, run func(*kubeapi.Client, *kubeapi.StatefulSet) error,
+	ctx context.Context, op i18n.Text, s target.Spec, run func(*kubeapi.Client, *kubeapi.StatefulSet) error,
 ) error {
 	return h.call(op, s, func(c *kubeapi.Client) error {
 		set, err := find(ctx, c, s)
@@ -41,21 +40,21 @@ func (h *Handler) existing(
 
 // running is call for a machine whose pod must run.
 func (h *Handler) running(
-	ctx context.Context, op string, s target.Spec, run func(*kubeapi.Client, *kubeapi.Pod) error,
+	ctx context.Context, op i18n.Text, s target.Spec, run func(*kubeapi.Client, *kubeapi.Pod) error,
 ) error {
 	return h.existing(ctx, op, s, func(c *kubeapi.Client, set *kubeapi.StatefulSet) error {
 		pod, waiting, err := c.PodOf(ctx, set)
 		if err != nil {
 			return err
 		}
-		if waiting != "" {
-			return i18n.Errorf("it does not run, but is " + waiting)
+		if waiting.Text != "" {
+			return i18n.Errorf(i18n.Textf("it does not run, but is %s", waiting.Text))
 		}
 		return run(c, pod)
 	})
 }
 
-func busy(format string, args ...any) error {
+func busy(format i18n.Text, args ...any) error {
 	return &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf(format, args...)}
 }
 
@@ -117,7 +116,7 @@ func (b *blueprint) complete(ctx context.Context, c *kubeapi.Client, set *kubeap
 		case secret && b.spec.UserData == "" && stored != nil:
 			continue
 		case secret && b.spec.UserData == "":
-			return i18n.Errorf("the " + title(o) + " with the settings of the agent is gone; replace the machine")
+			return i18n.Errorf(i18n.Textf("the %s with the settings of the agent is gone; replace the machine", title(o)))
 		}
 		o.Metadata().OwnerReferences = []kubeapi.Owner{kubeapi.AsOwner(set)}
 		if err := c.Apply(ctx, o); err != nil {
@@ -151,7 +150,7 @@ func (h *Handler) Observe(ctx context.Context, s target.Spec) (target.Machine, e
 		pod, waiting, err := c.PodOf(ctx, set)
 		if err == nil {
 			m = machineOf(s.Key, set, pod)
-			m.Activity = waiting
+			m.Waiting, m.Hindered = waiting.Text, waiting.Hindered
 		}
 		return err
 	})
@@ -165,7 +164,7 @@ func remains(ctx context.Context, c *kubeapi.Client, s target.Spec) (target.Mach
 	case err != nil:
 		return m, err
 	case found && belongs(pod, s):
-		m.ID, m.Phase, m.Activity = nameOf(s.Key), target.Deleting, pod.Obstacle()
+		m.ID, m.Phase, m.Waiting = nameOf(s.Key), target.Deleting, pod.Obstacle().Text
 	case s.ID != "": // the API reads its own writes, so it will not appear later
 		m.Phase, m.Reason = target.Absent, "its StatefulSet was deleted"
 	default:
@@ -191,7 +190,7 @@ func machineOf(k target.Key, set *kubeapi.StatefulSet, pod *kubeapi.Pod) target.
 func (h *Handler) Advance(ctx context.Context, s target.Spec, seen target.Machine) (bool, time.Duration, error) {
 	if seen.Phase == target.Creating {
 		// A missing Secret or claim soon shows as a reason. Until then, the API server is spared the requests.
-		if hindered := strings.Contains(seen.Activity, ": "); !hindered {
+		if !seen.Hindered {
 			return false, startingPoll, nil
 		}
 	}

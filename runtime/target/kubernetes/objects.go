@@ -70,7 +70,7 @@ func title(o kubeapi.Object) string { return o.Resource().Kind + " " + o.Metadat
 
 func taken(o kubeapi.Object) error {
 	return &target.Error{
-		Class: target.Conflict, Advice: "remove it, or use another namespace",
+		Class: target.Conflict, Fix: "remove it, or use another namespace",
 		Err: i18n.Errorf("the %s exists, but was not made for this machine", title(o)),
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
@@ -79,13 +80,13 @@ func (r *review) checkKept(it *item, claim *kubeapi.PersistentVolumeClaim) {
 func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s *storage) {
 	name, size := claim.Spec.StorageClassName, claim.Spec.Resources.Requests["storage"]
 	class := slices.IndexFunc(s.classes, func(c kubeapi.StorageClass) bool { return c.Name == name })
-	problem := "the storage class " + name + " does not exist"
+	problem := i18n.Textf("the storage class %s does not exist", name)
 	switch {
 	case name == "":
 		problem = "the cluster has no default storage class"
 	case s.classes == nil:
-		r.notes.add("", "not checked, for lack of rights on the cluster: whether the storage class "+name+
-			" exists, and binds volumes to one node")
+		r.notes.add("", i18n.Textf("not checked, for lack of rights on the cluster: whether the storage class "+
+			"%s exists, and binds volumes to one node", name))
 		return
 	case class >= 0 && s.classes[class].Provisioner != noProvisioner:
 		if provisioner := s.classes[class].Provisioner; strings.Contains(provisioner, "local") ||
@@ -94,7 +95,7 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 		}
 		return
 	case class >= 0:
-		problem = "the storage class " + name + " creates no volumes"
+		problem = i18n.Textf("the storage class %s creates no volumes", name)
 	}
 	free := slices.IndexFunc(s.volumes, func(v kubeapi.PersistentVolume) bool {
 		return v.Status.Phase == "Available" && v.Spec.StorageClassName == name &&
@@ -114,7 +115,7 @@ func (r *review) checkSupply(who string, claim *kubeapi.PersistentVolumeClaim, s
 }
 
 // whileAway returns the risk of a volume that only one node reaches.
-func whileAway(who string) string {
+func whileAway(who string) i18n.Text {
 	if who == theManager {
 		return "nothing heals while that node is drained or away; see kubernetes.manager.storage-class"
 	}
@@ -211,7 +212,7 @@ func (r *review) checkNodes(who string, pod *kubeapi.Pod) {
 
 func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 	for _, pod := range r.running.pods {
-		if strings.HasPrefix(pod.Obstacle(), "waiting for the image "+image+" ") {
+		if pod.Obstacle().Image == image {
 			r.warn("", "the node %s cannot pull the image %s for the pod %s; check its name and %s",
 				pod.Spec.NodeName, image, pod.Name, PullSecretKey)
 			return
@@ -224,7 +225,7 @@ func (r *review) checkImage(image string, nodes []kubeapi.Node) {
 		}
 	}
 	if r.nodes == nil {
-		r.notes.add("", "not checked, for lack of rights on the cluster: whether nodes have room, and the image "+image)
+		r.notes.add("", i18n.Textf("not checked, for lack of rights on the cluster: whether nodes have room, and the image %s", image))
 	} else if lacking != nil {
 		r.warn("", "the image %s is not listed on %s; whether it can be pulled shows only when a pod starts",
 			image, few(lacking))

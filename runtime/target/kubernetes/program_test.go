@@ -78,8 +78,8 @@ func TestReviewNamesTheKeysOfAnImage(t *testing.T) {
 		pod.Spec.HostnameOverride = c.answered
 		r.checkProgram(&item{who: "/my_db", machine: b, object: pod})
 		blockers, want := r.blockers.lines(), strings.Split(c.want, ",")
-		if len(blockers) != len(want) || !strings.Contains(blockers[len(want)-1], want[len(want)-1]) ||
-			!strings.Contains(r.notes.lines()[0], "my_db does not resolve") {
+		if len(blockers) != len(want) || !strings.Contains(blockers[len(want)-1].String(), want[len(want)-1]) ||
+			!strings.Contains(r.notes.lines()[0].String(), "my_db does not resolve") {
 			t.Errorf("with the host name %q: %q, %q", c.answered, blockers, r.notes.lines())
 		}
 	}
@@ -93,7 +93,7 @@ func TestInitContainerExplainsAWaitingPod(t *testing.T) {
 	pod.Status.InitContainerStatuses = []kubeapi.ContainerStatus{
 		state(nil, &kubeapi.Cause{Reason: "Completed"}), state(&kubeapi.Cause{Reason: "ErrImagePull"}, nil),
 	}
-	if got := pod.Obstacle(); got != "waiting for the image web:1 on one: ErrImagePull" {
+	if got := pod.Obstacle().Text.String(); got != "waiting for the image web:1 on one: ErrImagePull" {
 		t.Errorf("got %q", got)
 	}
 }

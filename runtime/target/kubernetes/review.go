@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
@@ -51,33 +51,39 @@ func (h *Handler) ReviewWith(
 
 // findings are sentences, each with the machines that it is about.
 type findings struct {
-	texts []string
-	about map[string][]string
+	all   []finding
+	about map[finding][]string
 }
 
-func (f *findings) add(who, text string) {
+type finding struct {
+	text    i18n.Text
+	warning bool
+}
+
+func (f *findings) add(who string, text i18n.Text) { f.put(who, finding{text: text}) }
+
+func (f *findings) put(who string, one finding) {
 	if f.about == nil {
-		f.about = map[string][]string{}
+		f.about = map[finding][]string{}
 	}
-	if f.about[text] == nil {
-		f.texts = append(f.texts, text)
+	if !slices.Contains(f.all, one) {
+		f.all = append(f.all, one)
 	}
-	if !slices.Contains(f.about[text], who) {
-		f.about[text] = append(f.about[text], who)
+	if who != "" && !slices.Contains(f.about[one], who) {
+		f.about[one] = append(f.about[one], who)
 	}
 }
 
-const (
-	warning    = "warning: "
-	theManager = "the manager"
-)
+const theManager = "the manager"
 
-func (f *findings) lines() (all []string) {
-	for _, text := range f.texts {
-		rest, warns := strings.CutPrefix(text, warning)
-		line := strings.TrimPrefix(few(f.about[text])+": "+rest, ": ")
-		if warns {
-			line = warning + line
+func (f *findings) lines() (all []i18n.Text) {
+	for _, one := range f.all {
+		line := i18n.Join(": ", few(f.about[one]), one.text)
+		if slices.Equal(f.about[one], []string{theManager}) {
+			line = i18n.Textf("the manager: %s", one.text)
+		}
+		if one.warning {
+			line = i18n.Textf("warning: %s", line)
 		}
 		all = append(all, line)
 	}
@@ -105,20 +111,20 @@ type item struct {
 // replaces reports whether the machine of an item replaces another one.
 func (it *item) replaces() bool { return it.machine != nil && it.machine.spec.ID != "" }
 
-func (r *review) warn(who, format string, args ...any) {
-	r.notes.add(who, warning+fmt.Sprintf(format, args...))
+func (r *review) warn(who string, format i18n.Text, args ...any) {
+	r.notes.put(who, finding{i18n.Textf(format, args...), true})
 }
 
-func (r *review) block(who, format string, args ...any) {
-	r.blockers.add(who, fmt.Sprintf(format, args...))
+func (r *review) block(who string, format i18n.Text, args ...any) {
+	r.blockers.add(who, i18n.Textf(format, args...))
 }
 
 // reason returns an error without its operation.
-func reason(err error) string {
+func reason(err error) i18n.Text {
 	if e, is := errors.AsType[*target.Error](err); is {
-		return e.Reason()
+		return e.ReasonWords()
 	}
-	return err.Error()
+	return i18n.FromError(err)
 }
 
 func (r *review) run(ctx context.Context, machines []target.Spec, manager []kubeapi.Object) (err error) {
@@ -211,11 +217,11 @@ func (r *review) listObjects() {
 	var kinds findings
 	for _, it := range r.items {
 		if _, pod := it.object.(*kubeapi.Pod); !pod && it.stored == nil && it.machine != nil {
-			kinds.add(it.object.Metadata().Name, it.object.Resource().Kind)
+			kinds.add(it.object.Metadata().Name, i18n.Pending(it.object.Resource().Kind))
 		}
 	}
-	for _, kind := range kinds.texts {
-		r.notes.add("", fmt.Sprintf("creates in the namespace %s: %s %s", r.client.Namespace, kind, few(kinds.about[kind])))
+	for _, kind := range kinds.all {
+		r.notes.add("", i18n.Textf("creates in the namespace %s: %s %s", r.client.Namespace, kind.text, few(kinds.about[kind])))
 	}
 }
 
@@ -230,11 +236,11 @@ func (r *review) checkPorts() {
 		s := it.machine.service()
 		switch s.Spec.Type {
 		case clusterIP:
-			r.notes.add(it.who, fmt.Sprintf("%s is open only inside the cluster; reach it with kubectl -n %s "+
+			r.notes.add(it.who, i18n.Textf("%s is open only inside the cluster; reach it with kubectl -n %s "+
 				"port-forward service/%s %d, or publish it with %s = NodePort or LoadBalancer",
 				describePorts(s), r.client.Namespace, s.Name, s.Spec.Ports[0].Port, ServiceKey))
 		case nodePort:
-			r.notes.add(it.who, describePorts(s)+" is open on every node, at a port that the status shows")
+			r.notes.add(it.who, i18n.Textf("%s is open on every node, at a port that the status shows", describePorts(s)))
 		default:
 			r.warn(it.who, "%s is open to all who reach the load balancer, which may cost money", describePorts(s))
 		}

@@ -46,7 +46,10 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 		return none, err
 	}
 	if s.Key.App == "" || !strings.HasPrefix(s.Key.Scope, "/") {
-		return none, &target.Error{Op: "create the machine", Target: Name, Scope: s.Key.Scope, Class: target.Invalid, Err: i18n.Errorf("%s is not a valid key of a machine", s.Key)}
+		return none, &target.Error{
+			Op: i18n.Key("create the machine"), Target: Name, Scope: s.Key.Scope,
+			Class: target.Invalid, Err: i18n.Errorf("%s is not a valid key of a machine", s.Key),
+		}
 	}
 	agent, err := program(with.agent)
 	if err != nil {
@@ -70,8 +73,8 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	}
 	if f.destroying() {
 		return none, &target.Error{
-			Op: "create the machine", Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true,
-			Err: i18n.Errorf("it is being destroyed"), Advice: "wait until it is gone",
+			Op: i18n.Key("create the machine"), Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true,
+			Err: i18n.Errorf("it is being destroyed"), Fix: "wait until it is gone",
 		}
 	}
 	if last, err := f.run(); err != nil {
@@ -90,8 +93,8 @@ func (f folder) mine(k target.Key) (record, error) {
 	rec, err := f.record()
 	if err == nil && rec.Key != k {
 		err = &target.Error{
-			Op: "inspect the machine", Target: Name, Scope: k.Scope, Class: target.Conflict,
-			Err: i18n.Errorf("%s belongs to %s", f, rec.Key), Advice: "use another folder with the property dir",
+			Op: i18n.Key("inspect the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
+			Err: i18n.Errorf("%s belongs to %s", f, rec.Key), Fix: "use another folder with the property dir",
 		}
 	}
 	return rec, err
@@ -190,8 +193,8 @@ func (h *Handler) address(with settings, k target.Key, f folder) (string, error)
 		return ip, atomicfile.Write(path, []byte(owner), 0o600)
 	}
 	return "", &target.Error{
-		Op: "create the machine", Target: Name, Scope: k.Scope, Class: target.Quota,
-		Err: i18n.Errorf("no address of the loopback is free"), Advice: "use another folder with the property dir",
+		Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Quota,
+		Err: i18n.Errorf("no address of the loopback is free"), Fix: "use another folder with the property dir",
 	}
 }
 

@@ -50,7 +50,7 @@ func (h *Handler) destroy(ctx context.Context, s target.Spec) error {
 
 // DestroyDamaged destroys the machines below Options.Root whose records are missing or unreadable. Their owner is
 // unknown, so the caller must own the whole folder. progress receives a line for each.
-func (h *Handler) DestroyDamaged(ctx context.Context, progress func(string)) error {
+func (h *Handler) DestroyDamaged(ctx context.Context, progress func(i18n.Text)) error {
 	entries, err := os.ReadDir(h.root)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -60,12 +60,12 @@ func (h *Handler) DestroyDamaged(ctx context.Context, progress func(string)) err
 		if !e.IsDir() || strings.HasPrefix(e.Name(), ".") || !f.damaged() {
 			continue
 		}
-		progress(f.path("machine.json") + " is damaged; ending the processes of its machine")
+		progress(i18n.Textf("%s is damaged; ending the processes of its machine", f.path("machine.json")))
 		failed := h.end(ctx, f, record{ID: e.Name() + anySuffix, Grace: 3 * time.Second})
 		if failed == nil {
 			failed = removeAll(string(f))
 		}
-		err = errors.Join(err, failure("destroy the machine in "+string(f), target.Spec{}, failed))
+		err = errors.Join(err, failure(i18n.Textf("destroy the machine in %s", string(f)), target.Spec{}, failed))
 	}
 	return err
 }

@@ -29,14 +29,14 @@ func program(name string) (string, error) {
 func full(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
 // failure converts a system error to an Error with its class (TG-114); nil stays nil.
-func failure(op string, s target.Spec, err error) error {
+func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
 	if done := (*target.Error)(nil); errors.As(err, &done) {
 		return err
 	}
-	e := &target.Error{Op: op, Target: Name, Scope: s.Key.Scope, Err: err}
+	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
 	if code := syscall.Errno(0); errors.As(err, &code) {
 		e.Code = code.Error()
 	}
@@ -50,21 +50,21 @@ func failure(op string, s target.Spec, err error) error {
 	}
 	switch {
 	case is(errUnsupported):
-		e.Class, e.Advice = target.Invalid, "use another handler on this system"
+		e.Class, e.Fix = target.Invalid, "use another handler on this system"
 	case is(errNoProgram) && !is(fs.ErrNotExist, exec.ErrNotFound):
-		e.Class, e.Advice = target.Invalid, "set the property agent to a program that this account may run"
+		e.Class, e.Fix = target.Invalid, "set the property agent to a program that this account may run"
 	case is(errNoProgram):
-		e.Class, e.Advice = target.NotFound, "set the property agent to the program roboconf-agent"
+		e.Class, e.Fix = target.NotFound, "set the property agent to the program roboconf-agent"
 	case is(context.DeadlineExceeded, context.Canceled, os.ErrDeadlineExceeded):
 		e.Class, e.Retry = target.Timeout, true
 	case full(err):
-		e.Class, e.Advice = target.Quota, "free some disk space, or set the property dir to another folder"
+		e.Class, e.Fix = target.Quota, "free some disk space, or set the property dir to another folder"
 	case is(syscall.EMFILE, syscall.ENFILE, syscall.EAGAIN, syscall.ENOMEM):
-		e.Class, e.Retry, e.Advice = target.Quota, true, "this host or account has reached its limit of processes, files or memory"
+		e.Class, e.Retry, e.Fix = target.Quota, true, "this host or account has reached its limit of processes, files or memory"
 	case is(fs.ErrPermission, syscall.EROFS):
-		e.Class, e.Advice = target.Credentials, "give this account write access, or set the property dir to another folder"
+		e.Class, e.Fix = target.Credentials, "give this account write access, or set the property dir to another folder"
 	case is(errNotFolder, syscall.ENOTDIR, syscall.ENAMETOOLONG):
-		e.Class, e.Advice = target.Invalid, "set the property dir to a folder"
+		e.Class, e.Fix = target.Invalid, "set the property dir to a folder"
 	case is(errGone):
 		e.Class, e.Retry = target.Conflict, true
 	case is(syscall.EIO, syscall.EBUSY, syscall.ESTALE):

@@ -17,7 +17,7 @@ var _ target.FaultInjector = (*Handler)(nil)
 func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind) error {
 	switch what {
 	case target.EndAgent:
-		return h.fault(ctx, what.String(), s, sigEnd, true)
+		return h.fault(ctx, i18n.Pending(what.String()), s, sigEnd, true)
 	case target.KillAgent:
 		return h.KillAgent(ctx, s)
 	case target.PowerOff:
@@ -75,12 +75,12 @@ func tookEffect(p process, sig os.Signal) bool {
 
 // fault sends a signal to the agent or to all processes of a machine, then waits for the effect. It succeeds if the
 // machine has no processes.
-func (h *Handler) fault(ctx context.Context, op string, s target.Spec, sig os.Signal, agentOnly bool) error {
+func (h *Handler) fault(ctx context.Context, op i18n.Text, s target.Spec, sig os.Signal, agentOnly bool) error {
 	with, _ := h.read(s.Properties) // only the folder is needed
 	f := with.folder(s.Key)
 	unlock, err := lock(ctx, string(f))
 	if errors.Is(err, errGone) {
-		return &target.Error{Op: op, Target: Name, Scope: s.Key.Scope, Class: target.NotFound, Err: err}
+		return &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Class: target.NotFound, Err: err}
 	}
 	if err != nil {
 		return failure(op, s, err)

@@ -96,7 +96,8 @@ func (f folder) record() (record, error) {
 	var r record
 	if err := load(f.path("machine.json"), &r); err != nil {
 		if !errors.Is(err, fs.ErrNotExist) {
-			err = i18n.Errorf("%w; the machine cannot be identified without it: end the processes whose %s begins with %s, then remove %s", err, Marker, filepath.Base(string(f)), f)
+			err = i18n.Errorf("%w; the machine cannot be identified without it: end the processes whose %s "+
+				"begins with %s, then remove %s", err, Marker, filepath.Base(string(f)), f)
 		}
 		return r, err
 	}
@@ -186,7 +187,7 @@ func writable(path string) error {
 		case err != nil:
 			return err
 		case !info.IsDir():
-			return &fs.PathError{Op: "use as a folder", Path: path, Err: errNotFolder}
+			return &fs.PathError{Op: i18n.Key("use as a folder"), Path: path, Err: errNotFolder}
 		}
 		return mayWrite(path)
 	}

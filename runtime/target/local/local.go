@@ -179,7 +179,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 	s, _ := h.read(properties) // the agent is not needed here
 	entries, err := os.ReadDir(s.root)
 	if err != nil && !os.IsNotExist(err) {
-		return nil, failure("list the machines of "+s.root, target.Spec{}, err)
+		return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
 	}
 	var all []target.Machine
 	for _, e := range entries {
@@ -195,11 +195,11 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		case os.IsNotExist(err) && !f.exists(): // destroyed meanwhile
 		case os.IsNotExist(err): // another folder of the user
 		case err != nil:
-			return nil, failure("list the machines of "+s.root, target.Spec{}, err)
+			return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{}, err)
 		case domain == "" || rec.Key.Domain == domain:
 			m, err := h.look(f, rec)
 			if err != nil {
-				return nil, failure("list the machines of "+s.root, target.Spec{Key: rec.Key}, err)
+				return nil, failure(i18n.Textf("list the machines of %s", s.root), target.Spec{Key: rec.Key}, err)
 			}
 			if m.Phase != target.Absent {
 				m.Origin = target.OriginOf(rec.Labels)

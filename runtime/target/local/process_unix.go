@@ -23,7 +23,7 @@ var tryLock = filelock.TryLock
 func mayWrite(dir string) error {
 	const write, enter = 2, 1
 	if err := syscall.Access(dir, write|enter); err != nil {
-		return &fs.PathError{Op: "write into", Path: dir, Err: err}
+		return &fs.PathError{Op: i18n.Key("write into"), Path: dir, Err: err}
 	}
 	return nil
 }

@@ -40,7 +40,10 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 	f := with.folder(s.Key)
 	unlock, err := lock(ctx, string(f))
 	if errors.Is(err, errGone) {
-		return false, 0, &target.Error{Op: "advance the machine", Target: Name, Scope: s.Key.Scope, Class: target.NotFound, Err: err}
+		return false, 0, &target.Error{
+			Op: i18n.Key("advance the machine"), Target: Name, Scope: s.Key.Scope,
+			Class: target.NotFound, Err: err,
+		}
 	}
 	if err != nil {
 		return false, 0, err
@@ -51,7 +54,10 @@ func (h *Handler) advance(ctx context.Context, s target.Spec) (bool, time.Durati
 		return false, 0, err
 	}
 	if f.destroying() {
-		return false, 0, &target.Error{Op: "advance the machine", Target: Name, Scope: s.Key.Scope, Class: target.Conflict, Retry: true, Err: i18n.Errorf("it is being destroyed")}
+		return false, 0, &target.Error{
+			Op: i18n.Key("advance the machine"), Target: Name, Scope: s.Key.Scope,
+			Class: target.Conflict, Retry: true, Err: i18n.Errorf("it is being destroyed"),
+		}
 	}
 	last, err := f.run()
 	if err != nil {

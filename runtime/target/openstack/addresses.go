@@ -35,7 +35,7 @@ func isFree(a floatingips.FloatingIP, pool string, k target.Key) bool {
 func noAddress(pool string) *target.Error {
 	return &target.Error{
 		Class: target.Quota, Err: i18n.Errorf("no address of the pool %s is free", pool),
-		Advice: "allocate one, or set " + keyAllocate + " = true",
+		Fix: "allocate one, or set " + keyAllocate + " = true",
 	}
 }
 

@@ -2,7 +2,6 @@ package openstack
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 	"regexp"
 	"strings"
@@ -73,7 +72,7 @@ func (p *project) image(ctx context.Context, want string) (images.Image, error) 
 			return images.Image{}, err
 		case err != nil: // it may be a name
 		case found.Status != images.ImageStatusActive:
-			return *found, invalid(fmt.Sprintf("the image %s is %s", found.Name, found.Status), "correct "+keyImage)
+			return *found, invalid(i18n.Textf("the image %s is %s", found.Name, found.Status), "correct "+keyImage)
 		default:
 			return *found, nil
 		}
@@ -85,7 +84,7 @@ func (p *project) image(ctx context.Context, want string) (images.Image, error) 
 	found, err := named(all, keyImage, want, func(i images.Image) (id, name string) { return i.ID, i.Name })
 	if err != nil && !uuid.MatchString(want) {
 		absent := missing(keyImage, want)
-		absent.Advice += " (a hidden image or one of the community needs its id)"
+		absent.Fix = i18n.Textf("%s (a hidden image or one of the community needs its id)", absent.Fix)
 		return found, absent
 	}
 	return found, err
@@ -140,6 +139,6 @@ func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, e
 // missing returns the error for a property that names something which does not exist.
 func missing(key, what string) *target.Error {
 	return &target.Error{
-		Class: target.NotFound, Err: i18n.Errorf("the project has no %s", what), Advice: "correct the property " + key,
+		Class: target.NotFound, Err: i18n.Errorf("the project has no %s", what), Fix: i18n.Textf("correct the property %s", key),
 	}
 }

@@ -111,7 +111,7 @@ func (p *project) addressUsages(ctx context.Context, s settings) ([]target.Usage
 	}
 	quota, err := p.networkQuota(ctx)
 	if q, known := quota["floatingip"]; known {
-		return []target.Usage{{Name: "floating addresses", Limit: q.Limit, Used: q.Used, Each: 1}}, nil
+		return []target.Usage{{Name: i18n.Key("floating addresses"), Limit: q.Limit, Used: q.Used, Each: 1}}, nil
 	}
 	return nil, err
 }
@@ -246,7 +246,7 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 			}
 		}
 	}
-	return failure("remove the "+l.Kind, l.Key.Scope, err)
+	return failure(i18n.Textf("remove the %s", l.Kind), l.Key.Scope, err)
 }
 
 // removeVolume deletes a volume if it has the labels of its machine.
@@ -312,7 +312,7 @@ func (p *project) compareSource(
 			return nil, err
 		}
 		if want.Name != has {
-			different = append(different, target.Difference{What: "size", Want: cmp.Or(want.Name, s.flavor), Has: has})
+			different = append(different, target.Difference{What: i18n.Key("size"), Want: cmp.Or(want.Name, s.flavor), Has: has})
 		}
 	}
 	has, _ := server.Image["id"].(string)
@@ -330,7 +330,7 @@ func (p *project) compareSource(
 		}
 		has = image.Name
 	}
-	return append(different, target.Difference{What: "image", Want: s.image, Has: has}), nil
+	return append(different, target.Difference{What: i18n.Key("image"), Want: s.image, Has: has}), nil
 }
 
 // Network implements target.Networked. A private cloud may be in the network of the user.

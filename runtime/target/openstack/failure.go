@@ -21,7 +21,7 @@ import (
 )
 
 // failure converts an error to a target.Error with its class (TG-114); nil stays nil.
-func failure(op, scope string, err error) error {
+func failure(op i18n.Text, scope string, err error) error {
 	if err == nil {
 		return nil
 	}
@@ -35,7 +35,7 @@ func failure(op, scope string, err error) error {
 		e.Err = err
 		classify(e, err)
 	}
-	e.Op, e.Target, e.Scope = cmp.Or(e.Op, op), Name, scope
+	e.Op, e.Target, e.Scope = cmp.Or(e.Op, i18n.Key(op)), Name, scope
 	return e
 }
 
@@ -49,9 +49,9 @@ func classify(e *target.Error, err error) {
 	case errors.As(err, &answer):
 		refused(e, err, answer)
 	case errors.As(err, &noEndpoint):
-		e.Class, e.Advice = target.NotFound, "see whether the cloud has this service, and correct "+keyRegion
+		e.Class, e.Fix = target.NotFound, "see whether the cloud has this service, and correct "+keyRegion
 	case errors.As(err, &unknownAuthority):
-		e.Class, e.Advice = target.Invalid, "name its authority with cacert in clouds.yaml, or with SSL_CERT_FILE"
+		e.Class, e.Fix = target.Invalid, "name its authority with cacert in clouds.yaml, or with SSL_CERT_FILE"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.As(err, &network) && network.Timeout():
 		e.Class, e.Retry = target.Timeout, true
 	case errors.As(err, &network), errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &noJSON):
@@ -63,7 +63,7 @@ func classify(e *target.Error, err error) {
 // (nova/api/openstack/compute/servers.py, cinder/exception.py, neutron_lib/exceptions).
 func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedResponseCode) {
 	kind, text := message(answer)
-	e.Err = i18n.Errorf(strings.Replace(err.Error(), answer.Error(), text, 1)) // its own text has the whole page
+	e.Err = errors.New(strings.Replace(err.Error(), answer.Error(), text, 1)) // its own text has the whole page
 	e.Code = cmp.Or(kind, strconv.Itoa(answer.Actual))
 	e.Request = cmp.Or(answer.ResponseHeader.Get("X-Openstack-Request-Id"), answer.ResponseHeader.Get("X-Compute-Request-Id"))
 	if after, err := strconv.Atoi(answer.ResponseHeader.Get("Retry-After")); err == nil {
@@ -71,20 +71,20 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 	}
 	switch answer.Actual {
 	case http.StatusUnauthorized:
-		e.Class, e.Advice = target.Credentials, "correct the account"
+		e.Class, e.Fix = target.Credentials, "correct the account"
 	case http.StatusForbidden:
-		e.Class, e.Advice = target.Credentials, "ask for the right to do it"
+		e.Class, e.Fix = target.Credentials, "ask for the right to do it"
 		if strings.Contains(text, "exceeded") {
-			e.Class, e.Advice = target.Quota, moreQuota
+			e.Class, e.Fix = target.Quota, moreQuota
 		}
 	case http.StatusNotFound:
 		e.Class = target.NotFound
 	case http.StatusRequestEntityTooLarge:
-		e.Class, e.Advice = target.Quota, moreQuota
+		e.Class, e.Fix = target.Quota, moreQuota
 	case http.StatusConflict, http.StatusPreconditionFailed:
 		e.Class, e.Retry = target.Conflict, true
 		if kind == "OverQuota" || kind == "IpAddressGenerationFailure" {
-			e.Class, e.Retry, e.Advice = target.Quota, false, moreQuota
+			e.Class, e.Retry, e.Fix = target.Quota, false, moreQuota
 		}
 	case http.StatusTooManyRequests:
 		e.Class, e.Retry = target.Throttled, true
@@ -98,14 +98,17 @@ func refused(e *target.Error, err error, answer gophercloud.ErrUnexpectedRespons
 	}
 	for _, m := range mistakes {
 		if strings.Contains(text, m.text) {
-			e.Class, e.Retry, e.Advice = target.Invalid, false, m.advice
+			e.Class, e.Retry, e.Fix = target.Invalid, false, m.advice
 		}
 	}
 }
 
 // mistakes are answers that look like a lack of rights or a passing conflict, but need another target. The texts are
 // those of nova/exception.py, nova/network/neutron.py and the exceptions of neutron_lib.
-var mistakes = []struct{ text, advice string }{
+var mistakes = []struct {
+	text   string
+	advice i18n.Text
+}{
 	{"flavors with zero disk", useBootVolume},
 	{"Multiple possible networks found", nameNetwork},
 	{"No tenant network is available", "the cloud creates no networks: " + nameNetwork},
@@ -114,8 +117,8 @@ var mistakes = []struct{ text, advice string }{
 }
 
 // invalid returns the error for a target that cannot work.
-func invalid(reason, advice string) error {
-	return &target.Error{Class: target.Invalid, Err: i18n.Errorf(reason), Advice: advice}
+func invalid(reason, advice i18n.Text) error {
+	return &target.Error{Class: target.Invalid, Err: i18n.Errorf(reason), Fix: advice}
 }
 
 // gone returns nil for what does not exist.

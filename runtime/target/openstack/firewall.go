@@ -211,7 +211,7 @@ func (p *project) compareGroups(
 		want = g.Name
 	}
 	if !slices.Contains(has, want) {
-		return []target.Difference{{What: "security group", Want: want, Has: strings.Join(has, ", ")}}, nil
+		return []target.Difference{{What: i18n.Key("security group"), Want: want, Has: strings.Join(has, ", ")}}, nil
 	}
 	if !s.ownsGroups() || err != nil {
 		return nil, err
@@ -226,5 +226,5 @@ func (p *project) compareGroups(
 	if intact {
 		return nil, nil
 	}
-	return []target.Difference{{What: "firewall", Want: incoming(outsideRules(s.firewall)), Has: incoming(open)}}, nil
+	return []target.Difference{{What: i18n.Key("firewall"), Want: incoming(outsideRules(s.firewall)), Has: incoming(open)}}, nil
 }

@@ -3,7 +3,6 @@ package openstack
 import (
 	"cmp"
 	"crypto/tls"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -28,7 +27,7 @@ func readCloud(name string) (o gophercloud.AuthOptions, at gophercloud.EndpointO
 			err = i18n.Errorf("the cloud %s has no section auth", name)
 		}
 		if err != nil {
-			err = invalid("read clouds.yaml: "+err.Error(), "correct the file or "+keyCloud)
+			err = invalid(i18n.Textf("read clouds.yaml: %s", err), "correct the file or "+keyCloud)
 		}
 	}()
 	o, at, config, err = clouds.Parse(clouds.WithCloudName(name))
@@ -53,7 +52,7 @@ func cloudNames() ([]string, error) {
 		}
 		var content struct{ Clouds map[string]any }
 		if err := yaml.Unmarshal(text, &content); err != nil {
-			return nil, invalid(fmt.Sprintf("read %s: %v", file, err), "correct the file")
+			return nil, invalid(i18n.Textf("read %s: %v", file, err), "correct the file")
 		}
 		return slices.Sorted(maps.Keys(content.Clouds)), nil
 	}
@@ -93,8 +92,8 @@ func openrcSettings() ([]target.Setting, error) {
 	}
 	for _, s := range all {
 		if s.Value == "" {
-			reason := i18n.Errorf("OS_AUTH_URL is set, but " + variables[s.Key] + " is not")
-			return nil, &target.Error{Class: target.Credentials, Err: reason, Advice: logIn}
+			reason := i18n.Errorf(i18n.Textf("OS_AUTH_URL is set, but %s is not", variables[s.Key]))
+			return nil, &target.Error{Class: target.Credentials, Err: reason, Fix: logIn}
 		}
 	}
 	return all, nil

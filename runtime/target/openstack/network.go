@@ -83,7 +83,7 @@ func defaultPool(pools []resource) (resource, error) {
 	if at := slices.IndexFunc(pools, func(n resource) bool { return n.Default }); at >= 0 || len(pools) == 1 {
 		return pools[max(at, 0)], nil
 	}
-	return resource{}, invalid("the cloud has several external networks: "+listed(pools), "name one in "+keyPool)
+	return resource{}, invalid(i18n.Textf("the cloud has several external networks: %s", listed(pools)), "name one in "+keyPool)
 }
 
 // joinable returns the networks among which Nova chooses: the project's own and the shared ones
@@ -109,7 +109,7 @@ func (p *project) onlyNetwork(networks []resource, needed bool) (resource, error
 	case len(free) == 1:
 		return free[0], nil
 	case len(free) > 1:
-		return resource{}, invalid("the project has several networks: "+listed(free), nameNetwork)
+		return resource{}, invalid(i18n.Textf("the project has several networks: %s", listed(free)), nameNetwork)
 	case needed || ofDeployments > 0:
 		return resource{}, invalid("the project has no network that machines can join",
 			"create one or ask the operator of the cloud for one, then "+nameNetwork)
@@ -194,7 +194,7 @@ func (p *project) makeNetwork(ctx context.Context, s settings, spec target.Spec,
 func (p *project) checkPool(machine target.Key, l layout) error {
 	for _, r := range p.own(l.routers, sharedKey(machine)) {
 		if r.Gateway.Network != l.pool.ID {
-			return invalid(fmt.Sprintf("the router %s of the deployment does not lead to %s", r.Name, l.pool.Name),
+			return invalid(i18n.Textf("the router %s of the deployment does not lead to %s", r.Name, l.pool.Name),
 				"keep "+keyPool+" as it was until the deployment is removed")
 		}
 	}

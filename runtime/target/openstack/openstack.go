@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
@@ -79,7 +80,7 @@ func (h *Handler) Client() *http.Client { return h.client }
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, mostUserData)
-	d.AfterPowerOff = "power off; most providers still charge for them and their disks and addresses"
+	d.AfterPowerOff = i18n.Key("power off; most providers still charge for them and their disks and addresses")
 	return d
 }
 
@@ -172,10 +173,10 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 
 // inspect checks the properties, logs in, and lets look read from the project. Throttled requests are repeated.
 func (h *Handler) inspect(
-	ctx context.Context, op string, properties map[string]string, look func(context.Context, *project, settings) error,
+	ctx context.Context, op i18n.Text, properties map[string]string, look func(context.Context, *project, settings) error,
 ) error {
 	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
+	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
 	ctx = patient(ctx)

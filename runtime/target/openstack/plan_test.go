@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/openstack/openstacktest"
 )
@@ -40,12 +41,12 @@ func TestReviewSaysWhatIsCreated(t *testing.T) {
 	wantLeft(t, c)
 	c.Limit("router", 1)
 	c.Limit("security_group", 2)
-	wantLines(t, review(t, h, s).Blockers,
+	wantLines(t, i18n.Strings(review(t, h, s).Refusals),
 		"1 of 1 routers are used", "1 of 2 security groups are used, the deployment needs 2")
 	c.Limit("router", 2)
 	c.Limit("security_group", 3)
 	_, s = up(t, h, s)
-	wantLines(t, review(t, h, s).Blockers) // they exist
+	wantLines(t, i18n.Strings(review(t, h, s).Refusals)) // they exist
 	end(t, c, h, s)
 }
 
@@ -55,22 +56,22 @@ func TestReviewPrintsTheMissingRules(t *testing.T) {
 	const create = "openstack security group rule create --protocol "
 	s := sshSpec(c, "/vm", keySecurityGroup, "web", target.PortsKey, "80:80", target.AllowKey, "192.0.2.0/25")
 	r := review(t, h, s)
-	wantLines(t, r.Blockers, create+"tcp --dst-port 22 --remote-ip 192.0.2.0/25 "+id)
-	wantLines(t, r.Warnings, create+"any --remote-group "+id+" "+id,
+	wantLines(t, i18n.Strings(r.Refusals), create+"tcp --dst-port 22 --remote-ip 192.0.2.0/25 "+id)
+	wantLines(t, i18n.Strings(r.Cautions), create+"any --remote-group "+id+" "+id,
 		create+"tcp --dst-port 80 --remote-ip 192.0.2.0/25 "+id)
 
 	joining := specOf(c, map[string]string{keySecurityGroup: id, target.PortsKey: "80:80"})
 	r = review(t, h, joining)
-	wantLines(t, r.Blockers)
-	wantLines(t, r.Warnings, "do not reach each other", "does not open port 80 to 0.0.0.0/0")
+	wantLines(t, i18n.Strings(r.Refusals))
+	wantLines(t, i18n.Strings(r.Cautions), "do not reach each other", "does not open port 80 to 0.0.0.0/0")
 
 	c.Permit("web", openstacktest.Rule{Remote: id}, openstacktest.Rule{Protocol: "udp", First: 80, Last: 80},
 		openstacktest.Rule{Protocol: "tcp", First: 22, Last: 22, Prefix: "192.0.2.1/32"})
 	r = review(t, h, s)
-	wantLines(t, r.Blockers)
-	wantLines(t, r.Warnings, "does not open port 22", "does not open port 80")
+	wantLines(t, i18n.Strings(r.Refusals))
+	wantLines(t, i18n.Strings(r.Cautions), "does not open port 22", "does not open port 80")
 	c.Permit("web", openstacktest.Rule{Protocol: "6", First: 20, Last: 90, Prefix: "192.0.2.0/24"})
-	if r = review(t, h, s); r.OwnFirewall || r.Warnings != nil || r.Blockers != nil {
+	if r = review(t, h, s); r.OwnFirewall || r.Cautions != nil || r.Refusals != nil {
 		t.Errorf("with all rules: %+v", r)
 	}
 }
@@ -79,20 +80,20 @@ func TestReviewOfAGivenNetwork(t *testing.T) {
 	c, h := openstacktest.Start(t), newHandler(t)
 	closed := c.AddNetwork("closed", openstacktest.Net{Range: "10.9.0.0/24"})
 	r := review(t, h, specOf(c, map[string]string{keyNetwork: closed, keyPool: "", keyAllocate: ""}))
-	wantLines(t, r.Warnings, "no router leads out of the network closed")
+	wantLines(t, i18n.Strings(r.Cautions), "no router leads out of the network closed")
 	pooled := specOf(c, map[string]string{keyNetwork: closed, keyAllocate: "", keyVolumes: ""})
 	r = review(t, h, pooled)
-	wantLines(t, r.Blockers, "no router connects the network closed with public")
-	wantLines(t, r.Warnings, "no address of the pool public is free")
+	wantLines(t, i18n.Strings(r.Refusals), "no router connects the network closed with public")
+	wantLines(t, i18n.Strings(r.Cautions), "no address of the pool public is free")
 	c.AddAddress()
 	_, err := target.Converge(t.Context(), h, pooled, target.Up, fast)
 	wantError(t, err, target.Invalid, "by a router")
 
 	empty := c.AddNetwork("empty", openstacktest.Net{})
-	wantLines(t, review(t, h, sshSpec(c, "/vm", keyNetwork, empty)).Blockers, "has no subnet")
+	wantLines(t, i18n.Strings(review(t, h, sshSpec(c, "/vm", keyNetwork, empty)).Refusals), "has no subnet")
 	open := c.AddNetwork("open", openstacktest.Net{Shared: true, Unprotected: true, Range: "198.51.100.0/24"})
-	wantLines(t, review(t, h, sshSpec(c, "/vm", keyNetwork, open)).Blockers, "has no port security")
-	wantLines(t, review(t, h, sshSpec(c, "/vm", keyNetwork, open, keySecurityGroup, "default")).Warnings, "all ports")
+	wantLines(t, i18n.Strings(review(t, h, sshSpec(c, "/vm", keyNetwork, open)).Refusals), "has no port security")
+	wantLines(t, i18n.Strings(review(t, h, sshSpec(c, "/vm", keyNetwork, open, keySecurityGroup, "default")).Cautions), "all ports")
 }
 
 // Probe finds each mistake before a machine is paid for. If Nova refuses it, the advice is the same.

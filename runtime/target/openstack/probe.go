@@ -2,7 +2,6 @@ package openstack
 
 import (
 	"context"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -48,15 +47,15 @@ func (p *project) checkSizes(s settings, use choice) error {
 	f, i, need := use.flavor, use.image, leastDisk(use.image)
 	switch {
 	case f.RAM < i.MinRAMMegabytes:
-		return invalid(fmt.Sprintf("the image %s needs %d MB of memory, the flavor %s has %d",
+		return invalid(i18n.Textf("the image %s needs %d MB of memory, the flavor %s has %d",
 			i.Name, i.MinRAMMegabytes, f.Name, f.RAM), "choose another flavor in "+keyFlavor)
 	case s.bootVolume > 0 && s.bootVolume < need:
-		return invalid(fmt.Sprintf("the image %s needs a disk of %d GB", i.Name, need), "raise "+keyBootVolume)
+		return invalid(i18n.Textf("the image %s needs a disk of %d GB", i.Name, need), "raise "+keyBootVolume)
 	case s.bootVolume > 0:
 	case f.Disk == 0 && !p.admin:
-		return invalid(fmt.Sprintf("the flavor %s has no disk", f.Name), useBootVolume)
+		return invalid(i18n.Textf("the flavor %s has no disk", f.Name), useBootVolume)
 	case f.Disk > 0 && f.Disk < need:
-		return invalid(fmt.Sprintf("the image %s needs a disk of %d GB, the flavor %s has %d",
+		return invalid(i18n.Textf("the image %s needs a disk of %d GB, the flavor %s has %d",
 			i.Name, need, f.Name, f.Disk), useBootVolume)
 	}
 	return nil
@@ -112,7 +111,8 @@ func (p *project) probeStorage(ctx context.Context, s settings) error {
 	}
 	for _, v := range s.volumes {
 		if !device.MatchString(v.device) {
-			return invalid(v.device+" is no device such as /dev/vdb", "correct the property "+keyOf(keyVolumeDevice, v.id))
+			return invalid(i18n.Textf("%s is no device such as /dev/vdb", v.device),
+				i18n.Textf("correct the property %s", keyOf(keyVolumeDevice, v.id)))
 		}
 		is := func(t volumetypes.VolumeType) bool { return t.ID == v.kind || strings.EqualFold(t.Name, v.kind) }
 		if v.kind != "" && len(kinds) > 0 && !slices.ContainsFunc(kinds, is) {
@@ -125,14 +125,14 @@ func (p *project) probeStorage(ctx context.Context, s settings) error {
 // probeQuota checks the quotas that can be read. Usages reports the others.
 func (p *project) probeQuota(ctx context.Context, s settings) error {
 	all, _ := p.usages(ctx, s)
-	var lacks []string
+	var lacks []i18n.Text
 	for _, u := range all {
 		if u.Limit >= 0 && u.Used+u.Each > u.Limit {
-			lacks = append(lacks, fmt.Sprintf("%d of %d %s are used, a machine needs %d", u.Used, u.Limit, u.Name, u.Each))
+			lacks = append(lacks, i18n.Textf("%d of %d %s are used, a machine needs %d", u.Used, u.Limit, i18n.FromKey(u.Name), u.Each))
 		}
 	}
 	if lacks != nil {
-		return &target.Error{Class: target.Quota, Err: i18n.Errorf(strings.Join(lacks, "; ")), Advice: moreQuota}
+		return &target.Error{Class: target.Quota, Err: i18n.Errorf(i18n.Join("; ", lacks...)), Fix: moreQuota}
 	}
 	return ctx.Err()
 }

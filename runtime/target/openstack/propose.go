@@ -82,7 +82,7 @@ func (p *proposer) account(ctx context.Context) error {
 		return err
 	}
 	if len(names) == 0 {
-		return &target.Error{Class: target.Credentials, Err: i18n.Errorf("there is no login"), Advice: logIn}
+		return &target.Error{Class: target.Credentials, Err: i18n.Errorf("there is no login"), Fix: logIn}
 	}
 	var choices []target.Choice
 	for _, one := range names {
@@ -105,7 +105,7 @@ func (p *proposer) region(ctx context.Context) error {
 	if !slices.Contains(p.project.regions, region) {
 		return &target.Error{
 			Class: target.NotFound, Err: i18n.Errorf("the cloud has no servers in the region %s", region),
-			Advice: "choose one of " + strings.Join(p.project.regions, ", "),
+			Fix: i18n.Textf("choose one of %s", strings.Join(p.project.regions, ", ")),
 		}
 	}
 	p.set(keyRegion, region, "")
@@ -214,7 +214,7 @@ func (p *proposer) network(ctx context.Context) error {
 	case err != nil:
 		return &target.Error{
 			Class: target.NotFound, Err: i18n.Errorf("machines cannot get addresses from a network %s", answer),
-			Advice: "choose one of " + listed(offered),
+			Fix: i18n.Textf("choose one of %s", listed(offered)),
 		}
 	case len(pools) == 0:
 		p.set(keyNetwork, chosen.ID, chosen.Name)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/gophercloud/gophercloud/v2/openstack/networking/v2/extensions/layer3/floatingips"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
@@ -34,12 +35,12 @@ type reviewer struct {
 	ranges   []netip.Prefix // of a network that exists
 }
 
-func (r *reviewer) warn(format string, args ...any) {
-	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
+func (r *reviewer) warn(format i18n.Text, args ...any) {
+	r.Cautions = append(r.Cautions, i18n.Textf(format, args...))
 }
 
-func (r *reviewer) block(format string, args ...any) {
-	r.Blockers = append(r.Blockers, fmt.Sprintf(format, args...))
+func (r *reviewer) block(format i18n.Text, args ...any) {
+	r.Refusals = append(r.Refusals, i18n.Textf(format, args...))
 }
 
 // blocks records an error that names a mistake in the target, and returns any other one.
@@ -77,7 +78,7 @@ func (r *reviewer) review(ctx context.Context) (err error) {
 		return nil
 	}
 	if s.ownsGroups() {
-		r.Creates = append(r.Creates, "security groups")
+		r.Created = append(r.Created, "security groups")
 		return r.room(ctx, groups)
 	}
 	group, err := named(groups, keySecurityGroup, s.securityGroup, resource.names)
@@ -93,8 +94,8 @@ func (r *reviewer) ownNetwork(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Creates = append(r.Creates,
-		fmt.Sprintf("a network (DNS %s)", strings.Join(resolvers, " ")), "a router to "+r.layout.pool.Name)
+	r.Created = append(r.Created,
+		i18n.Textf("a network (DNS %s)", strings.Join(resolvers, " ")), i18n.Textf("a router to %s", r.layout.pool.Name))
 	return r.blocks(r.project.checkPool(r.key, r.layout))
 }
 
@@ -197,7 +198,7 @@ func (r *reviewer) givenGroup(g resource) {
 // room checks the quota for what the deployment has yet to create. Usages reports a quota that cannot be read.
 func (r *reviewer) room(ctx context.Context, groups []resource) error {
 	p, k := r.project, sharedKey(r.key)
-	if len(r.Creates) == 0 {
+	if len(r.Created) == 0 {
 		return nil
 	}
 	quota, err := p.networkQuota(ctx)

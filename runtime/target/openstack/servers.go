@@ -83,7 +83,10 @@ func (p *project) servers(ctx context.Context) ([]servers.Server, error) {
 	}
 	for _, s := range all {
 		if s.Status == "UNKNOWN" && s.Name == "" {
-			return nil, &target.Error{Class: target.Unavailable, Retry: true, Err: i18n.Errorf("the cloud does not know the state of the server %s", s.ID)}
+			return nil, &target.Error{
+				Class: target.Unavailable, Retry: true,
+				Err: i18n.Errorf("the cloud does not know the state of the server %s", s.ID),
+			}
 		}
 	}
 	return all, nil
@@ -161,7 +164,10 @@ func (h *Handler) create(ctx context.Context, spec target.Spec) (target.Machine,
 		return none, err
 	}
 	if strings.Count(spec.Key.Scope, "/") > 1 {
-		return none, &target.Error{Class: target.Invalid, Err: i18n.Errorf("a server cannot hold a machine inside another one"), Advice: "use another target for it"}
+		return none, &target.Error{
+			Class: target.Invalid,
+			Err:   i18n.Errorf("a server cannot hold a machine inside another one"), Fix: "use another target for it",
+		}
 	}
 	if _, busy := creating.LoadOrStore(spec.Key, true); busy {
 		return none, errBusy

@@ -99,7 +99,7 @@ func describeVolumes(all []volumes.Volume) (list []target.Volume) {
 func (h *Handler) Volumes(ctx context.Context, spec target.Spec) (plan target.VolumePlan, err error) {
 	const op = "look for the volumes"
 	s, r := h.read(spec.Properties)
-	if err := r.Err(op, spec.Key.Scope); err != nil || len(s.volumes) == 0 {
+	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil || len(s.volumes) == 0 {
 		return plan, err
 	}
 	ctx = patient(ctx)
@@ -149,7 +149,7 @@ func (h *Handler) Devices(ctx context.Context, spec target.Spec, name string) (p
 	err = h.inspect(ctx, "look for the volume", spec.Properties, func(ctx context.Context, p *project, s settings) error {
 		at := slices.IndexFunc(s.volumes, func(v volume) bool { return v.id == name })
 		if at < 0 {
-			return invalid("the machine has no volume "+name, "add it to "+keyVolumes)
+			return invalid(i18n.Textf("the machine has no volume %s", name), "add it to "+keyVolumes)
 		}
 		ours, err := p.find(ctx, spec)
 		if err != nil || len(ours) == 0 {
@@ -174,7 +174,10 @@ func (p *project) use(ctx context.Context, v volume, found volumes.Volume, serve
 		if attachedTo(found, server) {
 			return true, nil
 		}
-		return false, &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("another server uses the volume %s", found.Name), Advice: "detach it there"}
+		return false, &target.Error{
+			Class: target.Conflict, Retry: true,
+			Err: i18n.Errorf("another server uses the volume %s", found.Name), Fix: "detach it there",
+		}
 	case "available":
 		c, err := p.compute()
 		if err != nil {
@@ -184,7 +187,7 @@ func (p *project) use(ctx context.Context, v volume, found volumes.Volume, serve
 			VolumeID: found.ID, Device: v.device, DeleteOnTermination: v.deleted,
 		}).Err)
 	case "error":
-		return false, &target.Error{Err: i18n.Errorf("the volume %s could not be created", found.Name), Advice: "delete it"}
+		return false, &target.Error{Err: i18n.Errorf("the volume %s could not be created", found.Name), Fix: "delete it"}
 	}
 	return false, nil // a change is under way
 }
@@ -221,7 +224,10 @@ func (p *project) deleteVolumes(ctx context.Context, k target.Key) error {
 		case "available", "error":
 			err = errors.Join(err, gone(volumes.Delete(ctx, c, v.ID, nil).ExtractErr()))
 		default: // it can be deleted when that has ended
-			err = errors.Join(err, &target.Error{Class: target.Conflict, Retry: true, Err: i18n.Errorf("the volume %s is %s", v.Name, v.Status)})
+			err = errors.Join(err, &target.Error{
+				Class: target.Conflict, Retry: true,
+				Err: i18n.Errorf("the volume %s is %s", v.Name, v.Status),
+			})
 		}
 	}
 	return err

@@ -46,9 +46,11 @@ func (h *Handler) Dismiss(ctx context.Context, properties map[string]string, key
 }
 
 // onEach runs a script with the rights of the account on every host.
-func (h *Handler) onEach(ctx context.Context, properties map[string]string, op, script, argument string) (known string, err error) {
+func (h *Handler) onEach(ctx context.Context, properties map[string]string, op i18n.Text, script,
+	argument string,
+) (known string, err error) {
 	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
+	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return "", err
 	}
 	type result struct {

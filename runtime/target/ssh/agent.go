@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -53,9 +54,9 @@ func (h *Handler) Claim(ctx context.Context, spec target.Spec) (target.Term, err
 }
 
 // onHost calls do with the host of a machine that must exist.
-func (h *Handler) onHost(ctx context.Context, op string, spec target.Spec, do func(settings, host) error) error {
+func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do func(settings, host) error) error {
 	s, r := h.read(spec.Properties)
-	if err := r.Err(op, spec.Key.Scope); err != nil {
+	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return err
 	}
 	on, st, err := h.locate(ctx, s, spec)

@@ -20,7 +20,7 @@ var ErrNoMachine = i18n.Errorf("no host has this machine")
 func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	const op = "connect the machine to the broker"
 	s, r := h.read(spec.Properties)
-	if err := r.Err(op, spec.Key.Scope); err != nil {
+	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return err
 	}
 	on, st, err := h.locate(ctx, s, spec)
@@ -46,7 +46,8 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 	}
 	l, err := c.listen(ctx, net.JoinHostPort("127.0.0.1", BrokerPort))
 	if err != nil {
-		return failure(op, spec, i18n.Errorf("forward the port %s of %s: %w; its SSH server must allow that (AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
+		return failure(op, spec, i18n.Errorf("forward the port %s of %s: %w; its SSH server must allow that "+
+			"(AllowTcpForwarding), and no other program may use the port", BrokerPort, on.ID(), err))
 	}
 	ended := make(chan struct{})
 	defer close(ended)

@@ -8,39 +8,40 @@ import (
 	"net"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // failure converts an error to an Error with its class (TG-114); nil stays nil.
-func failure(op string, s target.Spec, err error) error {
+func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		return err
 	}
-	e := &target.Error{Op: op, Target: Name, Scope: s.Key.Scope, Err: err}
+	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
 	text := err.Error()
 	var network net.Error
 	switch {
 	case errors.Is(err, errHostKey), errors.Is(err, errDenied):
 		e.Class = target.Credentials
 	case errors.Is(err, errPassword):
-		e.Class, e.Advice = target.Credentials, "if it is a secret, store the right one with roboconf secret set NAME"
+		e.Class, e.Fix = target.Credentials, "if it is a secret, store the right one with roboconf secret set NAME"
 	case errors.Is(err, ErrHidden):
-		e.Class, e.Advice = target.Credentials, "allow sudo again, or set "+PasswordKey
+		e.Class, e.Fix = target.Credentials, "allow sudo again, or set "+PasswordKey
 	case errors.Is(err, errNoHost):
-		e.Class, e.Retry, e.Advice = target.Quota, true, "add a host to "+keyHosts+", or undeploy what uses one"
+		e.Class, e.Retry, e.Fix = target.Quota, true, "add a host to "+keyHosts+", or undeploy what uses one"
 	case errors.Is(err, errBusy):
 		e.Class, e.Retry = target.Conflict, true
 	case errors.Is(err, target.ErrSuperseded):
 		e.Class = target.Conflict
 	case errors.Is(err, errNested):
-		e.Class, e.Advice = target.Invalid, "use another target for it"
+		e.Class, e.Fix = target.Invalid, "use another target for it"
 	case errors.Is(err, errNoProgram):
 		e.Class = target.NotFound
 	case strings.Contains(text, "No space left on device"):
-		e.Class, e.Advice = target.Quota, "free some disk space there"
+		e.Class, e.Fix = target.Quota, "free some disk space there"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
 		e.Class, e.Retry = target.Timeout, true
 	case errors.As(err, new(*fs.PathError)): // of this host, such as a key; its number would pass for a net.Error

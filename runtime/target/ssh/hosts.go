@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -14,7 +15,7 @@ type host = targetkeys.SSHHost
 // Network implements target.Networked. Hosts that are known by a name or a public address can be reached from elsewhere.
 func (h *Handler) Network(properties map[string]string) target.Network {
 	s, _ := h.read(properties) // Check reports errors
-	return target.Network{Name: "your hosts", Public: !slices.ContainsFunc(s.hosts, func(h host) bool {
+	return target.Network{Name: i18n.Key("your hosts"), Public: !slices.ContainsFunc(s.hosts, func(h host) bool {
 		at, err := netip.ParseAddr(h.Name)
 		return err == nil && target.IsPrivate(at)
 	})}

@@ -75,7 +75,10 @@ type Problem struct {
 	Err      error
 }
 
-func (p Problem) Error() string { return p.Host + ": " + p.Err.Error() }
+func (p Problem) Error() string { return p.Words().String() }
+
+// Words returns the message.
+func (p Problem) Words() i18n.Text { return i18n.Textf("%s: %s", p.Host, p.Err) }
 
 // Unwrap returns the cause.
 func (p Problem) Unwrap() error { return p.Err }
@@ -141,7 +144,7 @@ func skew(clock, from, to time.Time) time.Duration {
 // problems judges the answer of a host. noAgent is why there is no agent for it.
 func (s settings) problems(on host, f found, skew time.Duration, noAgent error) (list []Problem) {
 	host := on.ID()
-	add := func(so bool, severity Severity, format string, args ...any) {
+	add := func(so bool, severity Severity, format i18n.Text, args ...any) {
 		if so {
 			list = append(list, Problem{host, severity, i18n.Errorf(format, args...)})
 		}

@@ -3,11 +3,11 @@ package ssh
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -55,7 +55,7 @@ type Choice struct {
 
 // Place chooses hosts for new machines. The same hosts in the same state give the same choice. shortages say why some
 // machines get none. It only reads.
-func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Choice, shortages []string) {
+func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Choice, shortages []i18n.Text) {
 	var wishes []wish
 	answers := map[string]found{}
 	for _, scope := range slices.Sorted(maps.Keys(p.Machines)) {
@@ -77,7 +77,7 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 type wish struct {
 	scope string
 	hosts []string
-	need  string // why there are none
+	need  i18n.Text // why there are none
 }
 
 func (s settings) wish(scope string) wish {
@@ -90,9 +90,9 @@ func (s settings) wish(scope string) wish {
 		}
 	}
 	if name := s.namedHost(scope); name != "" {
-		w.need = keyHosts + " does not have its host " + name
+		w.need = i18n.Textf("%s does not have its host %s", keyHosts, name)
 	} else if len(s.labels) > 0 {
-		w.need = "no host that it may use has the labels " + strings.Join(s.labels, ", ")
+		w.need = i18n.Textf("no host that it may use has the labels %s", strings.Join(s.labels, ", "))
 	}
 	return w
 }
@@ -124,7 +124,7 @@ func (p Placement) availability(f found, scope string) availability {
 }
 
 // choose gives each machine the best host that is left. Machines with few possible hosts choose first.
-func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[string]Choice, shortages []string) {
+func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[string]Choice, shortages []i18n.Text) {
 	slices.SortStableFunc(wishes, func(a, b wish) int { return len(a.hosts) - len(b.hosts) })
 	choices, promised := map[string]Choice{}, map[string]string{}
 	var without, wanted []string
@@ -137,7 +137,7 @@ func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[
 		}
 		switch {
 		case len(w.hosts) == 0:
-			shortages = append(shortages, "no host for "+w.scope+": "+w.need)
+			shortages = append(shortages, i18n.Textf("no host for %s: %s", w.scope, w.need))
 		case best == "":
 			without, wanted = append(without, w.scope), append(wanted, w.hosts...)
 		default:
@@ -147,28 +147,28 @@ func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[
 	if without == nil {
 		return choices, shortages
 	}
-	var holders []string
+	var holders []i18n.Text
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(wanted))) {
-		holders = append(holders, id+" "+p.holder(answers[id].state.lease, promised[id]))
+		holders = append(holders, i18n.Textf("%s %s", id, p.holder(answers[id].state.lease, promised[id])))
 	}
-	return choices, append(shortages, fmt.Sprintf("no free host for %s; %s; add a host to %s, or remove what uses one",
-		strings.Join(without, ", "), strings.Join(holders, "; "), keyHosts))
+	return choices, append(shortages, i18n.Textf("no free host for %s; %s; add a host to %s, or remove what uses one",
+		strings.Join(without, ", "), i18n.Join("; ", holders...), keyHosts))
 }
 
 // holder says what a host is used for.
-func (p Placement) holder(l lease, promised string) string {
+func (p Placement) holder(l lease, promised string) i18n.Text {
 	switch {
 	case promised != "":
-		return "is planned for " + promised
+		return i18n.Textf("is planned for %s", promised)
 	case l.Domain == p.Domain && l.App == p.App:
-		return "serves " + l.Scope
+		return i18n.Textf("serves %s", l.Scope)
 	}
-	text := "serves " + l.Scope + " of another deployment of " + l.App
+	text := i18n.Textf("serves %s of another deployment of %s", l.Scope, l.App)
 	if l.Origin.Environment != "" {
-		text += ", in " + l.Origin.Environment
+		text = i18n.Textf("%s, in %s", text, l.Origin.Environment)
 	}
 	if l.Origin.Manager != "" {
-		text += ", managed on " + l.Origin.Manager
+		text = i18n.Textf("%s, managed on %s", text, l.Origin.Manager)
 	}
 	return text
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -11,7 +12,7 @@ import (
 func (h *Handler) Run(ctx context.Context, properties map[string]string, script string, arguments ...string) (string, error) {
 	const op = "run a script on the host"
 	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
+	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return "", err
 	}
 	c, err := h.connect(ctx, s, s.hosts[0])

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -25,7 +26,7 @@ type Terminal struct {
 func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, command ...string) (exit int, err error) {
 	const op = "open a shell on"
 	s, r := h.read(spec.Properties)
-	if err := r.Err(op, spec.Key.Scope); err != nil {
+	if err := r.Err(i18n.Key(op), spec.Key.Scope); err != nil {
 		return 0, err
 	}
 	on, _, err := h.locate(ctx, s, spec)

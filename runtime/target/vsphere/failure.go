@@ -8,15 +8,16 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // failure converts an error to an Error with its class (TG-114); nil stays nil.
-func failure(op string, s target.Spec, err error) error {
+func failure(op i18n.Text, s target.Spec, err error) error {
 	if err == nil {
 		return nil
 	}
-	e := &target.Error{Op: op, Target: Name, Scope: s.Key.Scope, Err: err}
+	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
 	var missing notFound
 	var answered *fault
 	var status statusError
@@ -25,21 +26,21 @@ func failure(op string, s target.Spec, err error) error {
 	switch {
 	case errors.As(err, &answered):
 		e.Code = answered.kind
-		e.Class, e.Retry, e.Advice = classOf(answered)
+		e.Class, e.Retry, e.Fix = classOf(answered)
 	case errors.As(err, &missing):
-		e.Class, e.Advice = target.NotFound, "names are those of the inventory, with their folders: FOLDER/NAME"
+		e.Class, e.Fix = target.NotFound, "names are those of the inventory, with their folders: FOLDER/NAME"
 	case errors.Is(err, errNested), errors.Is(err, errUserData):
 		e.Class = target.Invalid
 	case errors.Is(err, errSingleHost):
-		e.Class, e.Advice = target.Invalid, "give the address of its vCenter"
+		e.Class, e.Fix = target.Invalid, "give the address of its vCenter"
 	case errors.Is(err, errNoTemplate):
-		e.Class, e.Advice = target.NotFound, "make one with Debian 12, cloud-init and open-vm-tools"
+		e.Class, e.Fix = target.NotFound, "make one with Debian 12, cloud-init and open-vm-tools"
 	case errors.Is(err, errOtherLabels):
-		e.Class, e.Advice = target.Conflict, "remove it yourself if it is not needed"
+		e.Class, e.Fix = target.Conflict, "remove it yourself if it is not needed"
 	case errors.As(err, &untrusted):
-		e.Class, e.Advice = target.Credentials, "install the certificate of its authority on this host, or set "+keyIgnoreCert+" = true"
+		e.Class, e.Fix = target.Credentials, "install the certificate of its authority on this host, or set "+keyIgnoreCert+" = true"
 	case errors.As(err, &status) && status.status < http.StatusInternalServerError:
-		e.Class, e.Advice = target.Invalid, "check "+keyURL
+		e.Class, e.Fix = target.Invalid, "check "+keyURL
 	case errors.As(err, &status):
 		e.Class, e.Retry = target.Unavailable, true
 	case errors.Is(err, context.Canceled), errors.As(err, &network) && network.Timeout():
@@ -51,7 +52,7 @@ func failure(op string, s target.Spec, err error) error {
 }
 
 // classOf classifies a fault by its name in the API reference.
-func classOf(f *fault) (class target.Class, retry bool, advice string) {
+func classOf(f *fault) (class target.Class, retry bool, advice i18n.Text) {
 	switch f.kind {
 	case "InvalidLogin", "PasswordExpired":
 		return target.Credentials, false, "check " + keyUser + " and " + keyPassword
@@ -59,7 +60,7 @@ func classOf(f *fault) (class target.Class, retry bool, advice string) {
 		return target.Credentials, false, "check " + keyGuestUser + " and " + keyGuestPass
 	case "NoPermission", "NotAuthenticated":
 		if p := f.detail.get("privilegeId").text; p != "" {
-			advice = "the account needs the privilege " + p
+			advice = i18n.Textf("the account needs the privilege %s", p)
 		}
 		return target.Credentials, false, advice
 	case "DuplicateName":

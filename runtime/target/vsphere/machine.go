@@ -51,7 +51,7 @@ func machine(k target.Key, o object) target.Machine {
 	case o.text(propState) == poweredOn:
 		m.Phase, m.Address = target.Running, usableAddress(o.text(propAddress))
 		if m.Address == "" {
-			m.Activity = awaitingAddress
+			m.Waiting = awaitingAddress
 		}
 	default: // also before it runs for the first time
 		m.Phase = target.Stopped
@@ -302,7 +302,7 @@ func (c *client) destroy(ctx context.Context, k target.Key, o object) error {
 func (h *Handler) List(ctx context.Context, properties map[string]string, domain string) ([]target.Machine, error) {
 	const op = "list the machines of vSphere"
 	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
+	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return nil, err
 	}
 	var found []object

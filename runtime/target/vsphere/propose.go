@@ -64,11 +64,11 @@ func forProposal(err error) error {
 	switch _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); {
 	case !is:
 	case untrusted:
-		e.Advice = "install the certificate of its authority on this host, or set GOVC_INSECURE=true"
+		e.Fix = "install the certificate of its authority on this host, or set GOVC_INSECURE=true"
 	case isFault(err, "InvalidLogin"):
-		e.Advice = "check the password, and write the user with its domain: roboconf@vsphere.local"
-	case strings.Contains(e.Advice, keyURL):
-		e.Advice = "check the address"
+		e.Fix = "check the password, and write the user with its domain: roboconf@vsphere.local"
+	case e.Class == target.Invalid && errors.As(err, new(statusError)):
+		e.Fix = "check the address"
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"strconv"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -23,7 +24,7 @@ const (
 func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]target.Usage, error) {
 	const op = "look at the resources of vSphere"
 	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
+	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return nil, err
 	}
 	var all []target.Usage

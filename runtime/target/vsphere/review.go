@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
@@ -28,11 +29,11 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 	if err != nil {
 		return review, failure(op, m, err)
 	}
-	open := "no firewall is made in vSphere: the machines are in the networks of their template, with its open ports"
+	open := i18n.Text("no firewall is made in vSphere: the machines are in the networks of their template, with its open ports")
 	if !slices.ContainsFunc(firewall.Allow, func(from netip.Prefix) bool { return from.Bits() == 0 }) {
-		open += "; " + target.AllowKey + " has no effect"
+		open = i18n.Textf("%s; %s has no effect", open, target.AllowKey)
 	}
-	review.Warnings = []string{open}
+	review.Cautions = []i18n.Text{open}
 	var template object
 	err = h.with(ctx, s, func(c *client) error {
 		var p place
@@ -42,11 +43,11 @@ func (h *Handler) Review(ctx context.Context, m target.Spec) (review target.Revi
 		return err
 	})
 	if template.text(propCards) == "0" {
-		review.Blockers = []string{"the template " + s.template + " has no network card; add one in a network with DHCP"}
+		review.Refusals = []i18n.Text{i18n.Textf("the template %s has no network card; add one in a network with DHCP", s.template)}
 	}
 	if template.text(propTools) == "guestToolsNotInstalled" { // also if it has not run since its import
-		review.Warnings = append(review.Warnings, "vSphere has seen no guest tools in the template "+s.template+
-			"; without open-vm-tools, machines get no user data and report no address")
+		review.Cautions = append(review.Cautions, i18n.Textf("vSphere has seen no guest tools in the template "+
+			"%s; without open-vm-tools, machines get no user data and report no address", s.template))
 	}
 	return review, failure(op, m, err)
 }

@@ -56,7 +56,7 @@ func New(dial cloud.Dial) *Handler {
 // Describe implements target.Handler (TG-110).
 func (h *Handler) Describe() target.Description {
 	d := cloud.Describe(Name, mostUserData)
-	d.AfterPowerOff = "power off, and their disks stay on the datastore"
+	d.AfterPowerOff = i18n.Key("power off, and their disks stay on the datastore")
 	return d
 }
 
@@ -109,7 +109,7 @@ func (h *Handler) Check(properties map[string]string) []target.Finding {
 func (h *Handler) Probe(ctx context.Context, properties map[string]string) error {
 	const op = "probe vSphere"
 	s, r := h.read(properties)
-	if err := r.Err(op, ""); err != nil {
+	if err := r.Err(i18n.Key(op), ""); err != nil {
 		return err
 	}
 	return failure(op, target.Spec{}, h.with(ctx, s, func(c *client) error {
@@ -121,9 +121,9 @@ func (h *Handler) Probe(ctx context.Context, properties map[string]string) error
 var errNested = i18n.Errorf("machines of vSphere cannot contain machines")
 
 // spec parses the properties of a machine, and refuses nested ones (TG-35).
-func (h *Handler) spec(op string, m target.Spec) (settings, error) {
+func (h *Handler) spec(op i18n.Text, m target.Spec) (settings, error) {
 	s, r := h.read(m.Properties)
-	if err := r.Err(op, m.Key.Scope); err != nil {
+	if err := r.Err(i18n.Key(op), m.Key.Scope); err != nil {
 		return s, err
 	}
 	if strings.Contains(strings.Trim(m.Key.Scope, "/"), "/") {

@@ -22,6 +22,7 @@ import (
 	"github.com/vmware/govmomi/vim25/soap"
 	"github.com/vmware/govmomi/vim25/types"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
@@ -136,7 +137,7 @@ func missing(t *testing.T, v *vcenter) {
 
 func awaitsAddress(t *testing.T, v *vcenter) {
 	h, s := v.handler(t), spec(v.with(target.ConnectKey, target.ConnectSSH))
-	if m := up(t, h, s); m.Address != "192.0.2.10" || m.Activity != "" {
+	if m := up(t, h, s); m.Address != "192.0.2.10" || m.Waiting != "" {
 		t.Errorf("with DHCP: %+v", m)
 	}
 	v.stop(t, s)
@@ -152,7 +153,7 @@ func awaitsAddress(t *testing.T, v *vcenter) {
 	o := quick()
 	o.Limits.Finish = 100 * time.Millisecond
 	m, err := target.Converge(t.Context(), h, s, target.Up, o)
-	if m.Address != "" || m.Activity != awaitingAddress || err == nil || !strings.Contains(err.Error(), "DHCP") {
+	if m.Address != "" || m.Waiting.String() != awaitingAddress || err == nil || !strings.Contains(err.Error(), "DHCP") {
 		t.Errorf("without DHCP: %+v, %v", m, err)
 	}
 }
@@ -188,10 +189,10 @@ func relabels(t *testing.T, v *vcenter) {
 func reviews(t *testing.T, v *vcenter) {
 	review := func(pairs ...string) (warnings, blockers string) {
 		r, err := v.handler(t).Review(t.Context(), spec(v.with(pairs...)))
-		if err != nil || r.OwnFirewall || r.Creates != nil {
+		if err != nil || r.OwnFirewall || r.Created != nil {
 			t.Errorf("%+v, %v", r, err)
 		}
-		return strings.Join(r.Warnings, "\n"), strings.Join(r.Blockers, "\n")
+		return strings.Join(i18n.Strings(r.Cautions), "\n"), strings.Join(i18n.Strings(r.Refusals), "\n")
 	}
 	usual, blockers := review(target.ConnectKey, target.ConnectSSH, target.AllowKey, "0.0.0.0/0")
 	if !strings.HasPrefix(usual, "no firewall is made") || strings.Contains(usual, "allow") || blockers != "" {

@@ -114,7 +114,7 @@ func (p *Pane) machine(s manager.Status) {
 	}
 	m := p.view.Machines[path]
 	for _, f := range [][2]string{
-		{"public", m.PublicAddress}, {"runs as", m.Kind}, {"image", m.Image}, {"memory", size(m.Memory)},
+		{"public", m.PublicAddress}, {"runs as", m.Kind.String()}, {"image", m.Image}, {"memory", size(m.Memory)},
 	} {
 		if f[1] != "" {
 			p.fact(f[0], f[1], theme.Text)

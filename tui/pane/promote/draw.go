@@ -171,12 +171,12 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []api.Re
 	y++
 	for _, n := range needs {
 		x := sign(g, t, 1, y, n.Fine())
-		if n.Problem == api.NotChecked {
+		if n.Unchecked {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
-		y = paragraph(g, t, x, y, t.Say(n.Name)+t.Colon()+t.Say(pane.First(n.Problem, n.Found)), theme.Text)
+		y = paragraph(g, t, x, y, t.Say(n.Name.String())+t.Colon()+t.Say(pane.First(n.Problem.String(), n.Found.String())), theme.Text)
 		if n.Failed() {
-			y = paragraph(g, t, x, y, n.Fix, theme.Link)
+			y = paragraph(g, t, x, y, n.Fix.String(), theme.Link)
 		}
 	}
 	return y

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
@@ -64,7 +65,7 @@ func TestEffectsComeFirst(t *testing.T) {
 		{What: "address public", Count: 4},
 		{What: "address", Count: 1, Unknown: true},
 	}}
-	steps := append([]string{bill.Until(time.Hour), "3  after 1 and 2  change graph  new"}, bill.Details()...)
+	steps := append([]string{bill.Until(time.Hour).String(), "3  after 1 and 2  change graph  new"}, i18n.Strings(bill.Details())...)
 	p := New()
 	at := live.Destination{Steps: steps, Rehearsal: planline.Strings(present.Rehearsal(r)), Faults: planline.Strings(present.Faults(r))}
 	p.Update(Opened{Planned: true, Destination: at})

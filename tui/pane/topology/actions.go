@@ -68,7 +68,12 @@ func (p *Pane) moveActions() []pane.Action {
 	for _, d := range []struct {
 		key, word string
 		side      diagram.Side
-	}{{"up", "above", diagram.North}, {"down", "below", diagram.South}, {"left", "on the left", diagram.West}, {"right", "on the right", diagram.East}} {
+	}{
+		{"up", "above", diagram.North},
+		{"down", "below", diagram.South},
+		{"left", "on the left", diagram.West},
+		{"right", "on the right", diagram.East},
+	} {
 		out = append(out,
 			pane.Action{ID: "topology." + d.key, Key: d.key, Title: "Select the box " + d.word, Off: empty, Do: func() []pane.Intent { return p.step(d.side) }},
 			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: "Scroll " + d.key, Off: whole, Do: quiet(func() { p.pan(d.side, 3) })})

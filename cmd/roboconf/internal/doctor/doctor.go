@@ -5,7 +5,6 @@ import (
 	"context"
 	"debug/elf"
 	"errors"
-	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/aptconfig"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -80,11 +80,12 @@ func (h Host) terminal() api.Requirement {
 	case !is:
 		n.Found = "this is not a terminal; commands do not need one"
 	case w < 60 || height < 15:
-		n.Problem, n.Fix = fmt.Sprintf("its size is %d by %d; the workbench needs 60 by 15", w, height), "enlarge the window, or use a smaller font"
+		n.Problem, n.Fix = i18n.Textf("its size is %d by %d; the workbench needs 60 by 15", w, height),
+			"enlarge the window, or use a smaller font"
 	case theme.Choose(h.env, true).Glyphs().H == theme.Basic().H:
 		n.Problem, n.Fix = "it shows only ASCII characters, so borders and symbols are simplified", "set LANG to a UTF-8 locale such as C.UTF-8, and TERM to the type of your terminal"
 	default:
-		n.Found = fmt.Sprintf("%s, %d by %d", h.env("TERM"), w, height)
+		n.Found = i18n.Textf("%s, %d by %d", h.env("TERM"), w, height)
 	}
 	return n
 }
@@ -94,7 +95,8 @@ func (h Host) broker(ctx context.Context) api.Requirement {
 	n := api.Requirement{Name: "broker", Found: "the built-in broker works"}
 	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		n.Found, n.Problem, n.Fix = "", "the built-in broker cannot listen: "+err.Error(), "allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
+		n.Found, n.Problem, n.Fix = "", i18n.Textf("the built-in broker cannot listen: %s", err),
+			"allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
 		return n
 	}
 	_ = l.Close() // nobody connected
@@ -109,7 +111,7 @@ func (h Host) packages(ctx context.Context, e Engine, answers bool) api.Requirem
 	n := api.Requirement{Name: "packages"}
 	way, err := aptconfig.FromHost(ctx, "/")
 	if err != nil {
-		n.Problem, n.Fix = err.Error(), "fix the configuration of apt; apt-config dump shows the error"
+		n.Problem, n.Fix = i18n.FromError(err), "fix the configuration of apt; apt-config dump shows the error"
 		return n
 	}
 	base := docker.Base().Tag
@@ -119,11 +121,12 @@ func (h Host) packages(ctx context.Context, e Engine, answers bool) api.Requirem
 	}
 	switch {
 	case way.Release != "" && there:
-		n.Found = fmt.Sprintf("from the mirrors of %s; the image %s exists", way.Release, base)
+		n.Found = i18n.Textf("from the mirrors of %s; the image %s exists", way.Release, base)
 	case way.Release != "":
-		n.Found = fmt.Sprintf("from the mirrors of %s; the first start builds images, or build them now with roboconf image build", way.Release)
+		n.Found = i18n.Textf("from the mirrors of %s; the first start builds images, or build them now with "+
+			"roboconf image build", way.Release)
 	case there:
-		n.Found = fmt.Sprintf("the image %s exists", base)
+		n.Found = i18n.Textf("the image %s exists", base)
 	default:
 		n.Problem, n.Fix = "this host has neither apt nor an image for machines", "load an image that was built on another host: roboconf image load"
 	}
@@ -145,18 +148,19 @@ func (h Host) disk() api.Requirement {
 		probe, err = os.CreateTemp(root, ".doctor-*")
 	}
 	if err != nil {
-		n.Problem, n.Fix = err.Error(), "set XDG_STATE_HOME to a writable folder"
+		n.Problem, n.Fix = i18n.FromError(err), "set XDG_STATE_HOME to a writable folder"
 		return n
 	}
 	_ = errors.Join(probe.Close(), os.Remove(probe.Name())) // it was writable
 	bytes, known := h.free(root)
 	switch {
 	case !known:
-		n.Found = root + " is writable"
+		n.Found = i18n.Textf("%s is writable", root)
 	case bytes < minDiskSpace:
-		n.Problem, n.Fix = fmt.Sprintf("%d MiB free in %s", bytes>>20, root), "remove deployments with roboconf down, and images with roboconf image remove"
+		n.Problem, n.Fix = i18n.Textf("%d MiB free in %s", bytes>>20, root),
+			"remove deployments with roboconf down, and images with roboconf image remove"
 	default:
-		n.Found = fmt.Sprintf("%d GiB free in %s", bytes>>30, root)
+		n.Found = i18n.Textf("%d GiB free in %s", bytes>>30, root)
 	}
 	return n
 }
@@ -170,14 +174,16 @@ func (h Host) agent(ctx context.Context) api.Requirement {
 		said, err = exec.CommandContext(ctx, self, h.agentArg, "--version").Output()
 	}
 	if err != nil {
-		n.Problem, n.Fix = "this program cannot start itself: "+err.Error(), "install roboconf in a folder where programs can be executed"
+		n.Problem, n.Fix = i18n.Textf("this program cannot start itself: %s", err),
+			"install roboconf in a folder where programs can be executed"
 		return n
 	}
 	if why := containerProblem(self); why != "" {
-		n.Problem, n.Fix = why, "build it for Linux with CGO_ENABLED=0 (make build); machines that are processes do not need this"
+		n.Problem, n.Fix = i18n.Pending(why), "build it for Linux with CGO_ENABLED=0 (make build); machines "+
+			"that are processes do not need this"
 		return n
 	}
-	n.Found = fmt.Sprintf("%s, version %s, runs in any container", filepath.Base(self), strings.TrimSpace(string(said)))
+	n.Found = i18n.Textf("%s, version %s, runs in any container", filepath.Base(self), strings.TrimSpace(string(said)))
 	return n
 }
 

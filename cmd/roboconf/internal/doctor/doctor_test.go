@@ -54,10 +54,10 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 		before := Check(t.Context(), h)
 		worsen(&h)
 		for i, n := range Check(t.Context(), h) {
-			if n.Name == name && (n.Fine() || n.Fix == "" || strings.Contains(n.Fix, "\n") || n.Found != "") {
+			if n.Name.String() == name && (n.Fine() || n.Fix == "" || strings.Contains(n.Fix.String(), "\n") || n.Found != "") {
 				t.Errorf("%s lacks something: %+v", name, n)
 			}
-			if n.Name != name && n.Fine() != before[i].Fine() {
+			if n.Name.String() != name && n.Fine() != before[i].Fine() {
 				t.Errorf("%s lacks something, then %s is %+v", name, n.Name, n)
 			}
 		}
@@ -69,7 +69,8 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 	}
 	h.env = func(name string) string { return map[string]string{"TERM": "linux", "XDG_STATE_HOME": program}[name] }
 	needs := Check(t.Context(), h)
-	if needs[0].Fine() || !strings.Contains(needs[0].Problem, "ASCII") || needs[4].Fine() || !strings.Contains(needs[4].Fix, "XDG_STATE_HOME") {
+	if needs[0].Fine() || !strings.Contains(needs[0].Problem.String(), "ASCII") || needs[4].Fine() ||
+		!strings.Contains(needs[4].Fix.String(), "XDG_STATE_HOME") {
 		t.Errorf("a plain terminal, a folder that is none: %+v", needs)
 	}
 }

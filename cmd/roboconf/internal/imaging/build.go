@@ -80,7 +80,7 @@ func (b Build) request(t *template.Template) build.Request {
 	source := trust.Folder(b.Dir)
 	return build.Request{
 		Template: t, Source: source, Project: deployment.ProjectOf(source), Environment: b.Environment,
-		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: b.Progress,
+		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: func(t i18n.Text) { b.Progress(t.String()) },
 	}
 }
 

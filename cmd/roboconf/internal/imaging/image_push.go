@@ -58,7 +58,7 @@ func imagePush(s cli.Streams) *cobra.Command {
 
 func pushImages(ctx context.Context, s cli.Streams, e *docker.Engine, images map[string]docker.Image) error {
 	for _, name := range slices.Sorted(maps.Keys(images)) {
-		tag, err := e.Prepare(ctx, images[name], s.Report)
+		tag, err := e.Prepare(ctx, images[name], func(t i18n.Text) { s.Report(t.String()) })
 		if err != nil {
 			return err
 		}

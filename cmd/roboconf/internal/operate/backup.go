@@ -220,7 +220,7 @@ func connectRestored(
 ) (_ *client.Client, end func(), err error) {
 	var r *remote.Application
 	if environment != "" {
-		if r, err = h.OpenRemote(dir, environment, remote.Options{Progress: s.Report}); err != nil {
+		if r, err = h.OpenRemote(dir, environment, remote.Options{Progress: func(t i18n.Text) { s.Report(t.String()) }}); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -96,9 +96,10 @@ func writeHealth(s cli.Streams, needs []api.Requirement) error {
 		if !n.Fine() {
 			sign = looks.Paint(theme.Severe, "--")
 		}
-		text := sign + "  " + locale.In(lang, "%s: %s", locale.Say(lang, n.Name), locale.Say(lang, cmp.Or(n.Problem, n.Found))) + "\n"
+		text := sign + "  " + locale.In(lang, "%s: %s", locale.Say(lang, n.Name.String()),
+			locale.Say(lang, cmp.Or(n.Problem, n.Found).String())) + "\n"
 		if n.Fix != "" {
-			text += "    " + locale.Say(lang, n.Fix) + "\n"
+			text += "    " + locale.Say(lang, n.Fix.String()) + "\n"
 		}
 		if _, err := io.WriteString(s.Cleaned().Out, text); err != nil {
 			return err

@@ -62,7 +62,7 @@ func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, v
 			return err
 		}
 	}
-	d, disconnect, err := h.Connect(what, remote.Options{Progress: s.Report}, nil)
+	d, disconnect, err := h.Connect(what, remote.Options{Progress: func(t i18n.Text) { s.Report(t.String()) }}, nil)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func NewCommand(s cli.Streams) *cobra.Command {
 	cmd.MarkFlagsMutuallyExclusive("from", "from-compose", "empty")
 	var names []string
 	for _, sample := range samples.All() {
-		names = append(names, sample.Name+"\t"+sample.Title)
+		names = append(names, sample.Name+"\t"+sample.Title.String())
 	}
 	cli.CompleteWords(cmd, "from", names...)
 	return cmd

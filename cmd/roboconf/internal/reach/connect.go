@@ -132,7 +132,7 @@ func (h *Host) ConnectCommand(reference string) (Deployed, error) {
 	if d, known := h.known[reference]; known {
 		return d, nil
 	}
-	d, disconnect, err := h.Connect(reference, remote.Options{Progress: h.Progress}, nil)
+	d, disconnect, err := h.Connect(reference, remote.Options{Progress: func(t i18n.Text) { h.Progress(t.String()) }}, nil)
 	if err == nil {
 		if h.known == nil {
 			h.known = map[string]Deployed{}

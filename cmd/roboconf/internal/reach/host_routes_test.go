@@ -23,11 +23,11 @@ func hostsWithKey(reference string) string {
 func TestSecretsOfListedEnvironment(t *testing.T) {
 	c := reachtest.ConnectStaging(t, "", hostsWithKey("${exec:false}"))
 	p, err := client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{})
-	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Fix, "push --to staging") {
+	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Fix.String(), "push --to staging") {
 		t.Errorf("%+v, %v", p, err)
 	}
 	p, err = client.Get(t.Context(), c, api.GetPreflight, api.PreflightQuery{Named: true})
-	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Problem, "scp.keyfile") {
+	if err != nil || len(p.Needs) != 1 || !strings.Contains(p.Needs[0].Problem.String(), "scp.keyfile") {
 		t.Errorf("%+v, %v", p, err)
 	}
 }

@@ -31,7 +31,7 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	}
 	out := newWriter(s, o.selector(dir), o.format)
 	out.faults = o.faults
-	far := remote.Options{Progress: out.say, Allow: reach.Consent(dir, o.trust)}
+	far := remote.Options{Progress: func(t i18n.Text) { out.say(t.String()) }, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
 			g.Options.Progress, g.Folder = func(text i18n.Text) { out.say(text.String()) }, true

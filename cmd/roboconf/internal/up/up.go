@@ -197,7 +197,7 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	ctx, s, detach := attached(ctx, s)
 	defer detach()
 	var local *server.Gateway
-	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust)}
+	far := remote.Options{Progress: func(t i18n.Text) { s.Report(t.String()) }, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
 			if local, g.Folder = g, true; o.verbose {

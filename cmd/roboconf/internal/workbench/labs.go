@@ -92,9 +92,9 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	}
 	opening, opened := context.WithCancel(ctx)
 	defer opened()
-	far := remote.Options{Quiet: true, Progress: func(text string) {
+	far := remote.Options{Quiet: true, Progress: func(text i18n.Text) {
 		if progress != nil && opening.Err() == nil { // later, the terminal shows what the gateway reports
-			progress(text)
+			progress(text.String())
 		}
 	}}
 	here := func(g *server.Gateway) { g.Waiting, g.Folder, q.Attached = l.standby.Take(), true, l.attached }

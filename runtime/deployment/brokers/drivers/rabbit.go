@@ -57,7 +57,7 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 	}
 	server, err := engine.RunRabbit(ctx, docker.RabbitOptions{
 		Deployment: s.Domain, User: s.Manager.Name, Password: s.Manager.Password, Bind: at,
-		Progress: func(text string) {
+		Progress: func(text i18n.Text) {
 			if s.Progress != nil {
 				s.Progress(i18n.Pending(text))
 			}

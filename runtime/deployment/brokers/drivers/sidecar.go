@@ -39,7 +39,7 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 	program := slices.Concat(d.command, sidecar.ServeArgs(docker.SidecarDir))
 	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{
 		Deployment: s.Domain, Program: program,
-		Progress: func(text string) {
+		Progress: func(text i18n.Text) {
 			if s.Progress != nil {
 				s.Progress(i18n.Pending(text))
 			}

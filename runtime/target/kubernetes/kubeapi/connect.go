@@ -135,8 +135,8 @@ func load(path string) (*clientcmdapi.Config, error) {
 	usual := cmp.Or(os.Getenv(clientcmd.RecommendedConfigPathEnvVar), filepath.Join(home, ".kube", "config"))
 	file, err := (&clientcmd.ClientConfigLoadingRules{ExplicitPath: path, Precedence: filepath.SplitList(usual)}).Load()
 	if err == nil && len(file.Contexts) == 0 {
-		err = i18n.Errorf("there is no context in " + cmp.Or(path, usual) +
-			"; log in to the cluster as for kubectl, or set KUBECONFIG")
+		err = i18n.Errorf(i18n.Textf("there is no context in %s; log in to the cluster as for kubectl, or set "+
+			"KUBECONFIG", cmp.Or(path, usual)))
 	}
 	return file, err
 }
@@ -157,5 +157,5 @@ func Contexts() (all []target.Choice, current string, err error) {
 }
 
 func unusable(err error) error {
-	return &target.Error{Op: "connect to Kubernetes", Target: handler, Class: target.Invalid, Err: err}
+	return &target.Error{Op: i18n.Key("connect to Kubernetes"), Target: handler, Class: target.Invalid, Err: err}
 }

@@ -75,7 +75,7 @@ func (c *Client) Exec(ctx context.Context, pod, container string, command []stri
 				return exit, nil
 			}
 		}
-		e.Err = i18n.Errorf(strings.ReplaceAll(end.Message, "Internal error occurred: ", ""))
+		e.Err = errors.New(strings.ReplaceAll(end.Message, "Internal error occurred: ", ""))
 	}
 	return 0, e
 }
@@ -94,7 +94,7 @@ func (c *Client) dial(ctx context.Context, r request) (*websocket.Conn, error) {
 	}
 	err = c.refused(r, answer)
 	if e, is := errors.AsType[*target.Error](err); is && e.Code == "" && answer.StatusCode < 500 {
-		e.Advice = "running a command needs Kubernetes 1.30 or later, and proxies that pass WebSockets"
+		e.Fix = "running a command needs Kubernetes 1.30 or later, and proxies that pass WebSockets"
 	}
 	return nil, err
 }

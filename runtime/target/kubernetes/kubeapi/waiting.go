@@ -3,9 +3,10 @@ package kubeapi
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // PodName returns the name of the first pod of a StatefulSet.
@@ -40,34 +41,35 @@ func (p *Pod) nodeLost() bool {
 
 // PodOf returns the pod of a StatefulSet that was read, or nil. Unless it runs, waiting says why, as in "waiting for a
 // node: …".
-func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting string, err error) {
+func (c *Client) PodOf(ctx context.Context, set *StatefulSet) (pod *Pod, waiting Obstacle, err error) {
 	pod = &Pod{}
 	switch found, err := c.Get(ctx, PodName(set.Name), pod); {
 	case err != nil:
-		return nil, "", err
+		return nil, Obstacle{}, err
 	case !found && set.Spec.Replicas == 0:
-		return nil, "scaled to 0 replicas", nil
+		return nil, Obstacle{Text: "scaled to 0 replicas"}, nil
 	case !found:
 		return nil, because("waiting for its pod", c.warning(ctx, set.UID)), nil
 	case pod.Runs() && !pod.OwnedBy(set):
-		return pod, "waiting for an earlier pod " + pod.Name + " to end", nil
+		return pod, Obstacle{Text: i18n.Textf("waiting for an earlier pod %s to end", pod.Name)}, nil
 	case pod.Runs():
-		return pod, "", nil
+		return pod, Obstacle{}, nil
 	}
-	if waiting = pod.Obstacle(); waiting == "" {
+	if waiting = pod.Obstacle(); waiting.Text == "" {
 		waiting = because("starting its pod", c.warning(ctx, pod.UID))
 	}
 	return pod, waiting, nil
 }
 
-// Obstacle says what the status of a pod tells about why it does not run; "" if nothing.
-func (p *Pod) Obstacle() string {
+// Obstacle says what the status of a pod tells about why it does not run.
+func (p *Pod) Obstacle() Obstacle {
 	switch node := p.Spec.NodeName; {
 	case p.nodeLost():
-		return fmt.Sprintf("waiting for the node %s, which does not answer; if it is off for good, an administrator "+
-			"frees its pods with: kubectl taint node %[1]s node.kubernetes.io/out-of-service=:NoExecute", node)
+		return Obstacle{Hindered: true, Text: i18n.Textf("waiting for the node %s, which does not answer; if it "+
+			"is off for good, an administrator "+
+			"frees its pods with: kubectl taint node %[1]s node.kubernetes.io/out-of-service=:NoExecute", node)}
 	case p.Deleted():
-		return "waiting for the pod " + p.Name + " to end"
+		return Obstacle{Text: i18n.Textf("waiting for the pod %s to end", p.Name)}
 	case p.Ended():
 		return because("waiting for a new pod", p.Status.Message)
 	case node == "":
@@ -83,14 +85,16 @@ func (p *Pod) Obstacle() string {
 		switch {
 		case c.State.Running != nil:
 		case waits != nil && strings.Contains(waits.Reason, "Image"):
-			return because("waiting for the image "+c.Image+" on "+p.Spec.NodeName, cmp.Or(waits.Message, waits.Reason))
+			o := because(i18n.Textf("waiting for the image %s on %s", c.Image, p.Spec.NodeName), cmp.Or(waits.Message, waits.Reason))
+			o.Image = c.Image
+			return o
 		case ended != nil:
-			return because(fmt.Sprintf("restarting after exit code %d", ended.ExitCode), cmp.Or(ended.Message, ended.Reason))
+			return because(i18n.Textf("restarting after exit code %d", ended.ExitCode), cmp.Or(ended.Message, ended.Reason))
 		case waits != nil && waits.Message != "":
 			return because("starting its pod", waits.Message)
 		}
 	}
-	return ""
+	return Obstacle{}
 }
 
 // unfinishedInit returns the init containers that have not ended with success.
@@ -110,6 +114,14 @@ func (c *Client) warning(ctx context.Context, uid string) string {
 	return slices.MaxFunc(events, func(a, b Event) int { return a.LastTimestamp.Compare(b.LastTimestamp) }).Message
 }
 
-func because(what, reason string) string {
-	return strings.TrimSuffix(what+": "+strings.Join(strings.Fields(reason), " "), ": ")
+// Obstacle is why a pod does not run. The zero value is none.
+type Obstacle struct {
+	Text     i18n.Text
+	Hindered bool   // the cluster names a problem
+	Image    string // the image that it waits for, if any
+}
+
+func because(what i18n.Text, reason string) Obstacle {
+	reason = strings.Join(strings.Fields(reason), " ")
+	return Obstacle{Text: i18n.Join(": ", what, i18n.Raw(reason)), Hindered: reason != ""}
 }

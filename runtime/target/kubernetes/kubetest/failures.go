@@ -149,7 +149,7 @@ func obstacles(s *site) {
 			seen, err := s.handler().Observe(s.Context(), m)
 			s.must(err)
 			s.equal(seen.Phase, "creating")
-			return seen.Activity
+			return seen.Waiting
 		})
 		_, err = s.handler().Shell(s.Context(), m, cluster.Terminal{}, nil)
 		s.says(err, "it does not run", c.words)
@@ -168,7 +168,7 @@ func lostNode(s *site) {
 	}
 	state := func() any {
 		seen, err := h.Observe(s.Context(), m)
-		return fmt.Sprint(seen.Phase, ", ", seen.Activity, err)
+		return fmt.Sprint(seen.Phase, ", ", seen.Waiting, err)
 	}
 	s.await("creating, waiting for the node node2, which does not answer", state)
 	s.must(h.Destroy(s.Context(), m))

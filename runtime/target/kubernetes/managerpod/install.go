@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 
@@ -14,21 +13,21 @@ import (
 
 // Install creates the objects of the manager or brings them in line with the options, and waits until its pod runs.
 // A manager that ran gets its former pod back if the new one does not start.
-func (p *Pod) Install(ctx context.Context, progress func(string)) error {
-	announce := sync.OnceFunc(func() { progress("installing the manager in " + p.String()) })
+func (p *Pod) Install(ctx context.Context, progress func(i18n.Text)) error {
+	announce := sync.OnceFunc(func() { progress(i18n.Textf("installing the manager in %s", p.String())) })
 	former, err := p.running(ctx)
 	if err != nil {
 		return err
 	}
-	err = p.poll(ctx, p.limits().Unknown, progress, func(ctx context.Context) (string, bool, error) {
-		return "", false, p.apply(ctx, announce, progress)
+	err = p.poll(ctx, p.limits().Unknown, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
+		return kubeapi.Obstacle{}, false, p.apply(ctx, announce, progress)
 	})
 	if err != nil {
 		return err
 	}
 	if former == nil {
 		if err = p.poll(ctx, p.limits().Creating, progress, p.obstacle); err != nil {
-			progress("the objects of the manager stay until roboconf destroy --at " + p.Environment)
+			progress(i18n.Textf("the objects of the manager stay until roboconf destroy --at %s", p.Environment))
 		}
 		return err
 	}
@@ -38,9 +37,9 @@ func (p *Pod) Install(ctx context.Context, progress func(string)) error {
 		return nil
 	}
 	progress("replacing the pod of the manager, because its settings have changed; machines go on")
-	err = p.poll(ctx, p.limits().Creating, progress, func(ctx context.Context) (string, bool, error) {
+	err = p.poll(ctx, p.limits().Creating, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
 		why, lasts, err := p.obstacle(ctx)
-		return why, lasts || lacksImage(why), err
+		return why, lasts || why.Image != "", err
 	})
 	if err == nil {
 		return nil
@@ -54,7 +53,7 @@ func (p *Pod) Install(ctx context.Context, progress func(string)) error {
 
 // running returns the description of the pod if that runs; nil otherwise.
 func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
-	if why, _, err := p.obstacle(ctx); why != "" || err != nil {
+	if why, _, err := p.obstacle(ctx); why.Text != "" || err != nil {
 		return nil, err
 	}
 	var set kubeapi.StatefulSet
@@ -64,7 +63,7 @@ func (p *Pod) running(ctx context.Context) (*kubeapi.PodTemplate, error) {
 	return &set.Spec.Template, nil
 }
 
-func (p *Pod) apply(ctx context.Context, announce func(), warn func(string)) error {
+func (p *Pod) apply(ctx context.Context, announce func(), warn func(i18n.Text)) error {
 	var (
 		set     kubeapi.StatefulSet
 		service kubeapi.Service
@@ -85,7 +84,7 @@ func (p *Pod) apply(ctx context.Context, announce func(), warn func(string)) err
 		return err
 	}
 	if has := claim.Spec.StorageClassName; claim.UID != "" && cmp.Or(p.claim().Spec.StorageClassName, has) != has {
-		warn(fmt.Sprintf("warning: the volume of the manager stays in the storage class %q until destroy removes it", has))
+		warn(i18n.Textf("warning: the volume of the manager stays in the storage class %q until destroy removes it", has))
 	}
 	// Machines know the address, so a Service that somebody deleted gets the same one again.
 	next := p.service(cmp.Or(service.Spec.ClusterIP, set.Spec.Template.Meta.Annotations[addressNote]))
@@ -140,7 +139,7 @@ func (p *Pod) tryPod(ctx context.Context, grants bool) error {
 }
 
 // Remove removes what Install has made. With keepFiles, a claim that was ever used stays.
-func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(string)) error {
+func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Text)) error {
 	progress("removing the manager")
 	var claim kubeapi.PersistentVolumeClaim
 	if _, err := p.find(ctx, &claim); err != nil {
@@ -152,7 +151,7 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(string))
 	}
 	objects := []kubeapi.Object{&kubeapi.StatefulSet{}, &kubeapi.Pod{}}
 	if keepFiles && claim.Spec.VolumeName != "" {
-		progress("the volume " + p.name() + " keeps its secrets for the next push; destroy --volumes removes it")
+		progress(i18n.Textf("the volume %s keeps its secrets for the next push; destroy --volumes removes it", p.name()))
 	} else {
 		objects = append(objects, &claim)
 	}
@@ -168,16 +167,16 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(string))
 }
 
 // delete removes the object of a kind if a push has made it, and waits until it is gone.
-func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(string)) error {
+func (p *Pod) delete(ctx context.Context, o kubeapi.Object, progress func(i18n.Text)) error {
 	name := p.name()
 	if _, is := o.(*kubeapi.Pod); is {
 		name = kubeapi.PodName(name)
 	}
-	return p.poll(ctx, p.limits().Deleting, progress, func(ctx context.Context) (string, bool, error) {
+	return p.poll(ctx, p.limits().Deleting, progress, func(ctx context.Context) (kubeapi.Obstacle, bool, error) {
 		if found, err := p.api.Get(ctx, name, o); !found || !p.owns(o) {
-			return "", false, err
+			return kubeapi.Obstacle{}, false, err
 		}
-		why := "waiting for its " + o.Resource().Kind + " to end"
+		why := kubeapi.Obstacle{Text: i18n.Textf("waiting for its %s to end", o.Resource().Kind)}
 		if pod, is := o.(*kubeapi.Pod); is { // it goes with its StatefulSet
 			return cmp.Or(pod.Obstacle(), why), false, nil
 		}

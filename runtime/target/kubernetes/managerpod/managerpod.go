@@ -6,7 +6,6 @@ package managerpod
 import (
 	"context"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -71,60 +70,59 @@ func (p *Pod) find(ctx context.Context, o kubeapi.Object) (found bool, err error
 	return found, err
 }
 
-// obstacle says why the pod does not run as its StatefulSet describes it; "" if it does. lasts is set if waiting is
+// obstacle says why the pod does not run as its StatefulSet describes it, if so. lasts is set if waiting is
 // of no use.
-func (p *Pod) obstacle(ctx context.Context) (why string, lasts bool, err error) {
+func (p *Pod) obstacle(ctx context.Context) (why kubeapi.Obstacle, lasts bool, err error) {
 	var set kubeapi.StatefulSet
 	found, err := p.find(ctx, &set)
 	if !found || set.Spec.Replicas == 0 {
-		return "its StatefulSet is missing or scaled to 0; roboconf push --to " + p.Environment + " restores it", true, err
+		return kubeapi.Obstacle{Text: i18n.Textf("its StatefulSet is missing or scaled to 0; roboconf push --to "+
+			"%s restores it", p.Environment)}, true, err
 	}
 	pod, why, err := p.api.PodOf(ctx, &set)
-	if pod != nil && (why == "" || lacksImage(why)) &&
+	if pod != nil && (why.Text == "" || why.Image != "") &&
 		pod.Annotations[revisionNote] != set.Spec.Template.Meta.Annotations[revisionNote] {
-		why = "waiting for a pod with its new settings"
+		why = kubeapi.Obstacle{Text: "waiting for a pod with its new settings"}
 	}
-	if lacksImage(why) {
-		why += "; check kubernetes.manager.image or engine.image, then push again"
+	if why.Image != "" {
+		why.Text = i18n.Textf("%s; check kubernetes.manager.image or engine.image, then push again", why.Text)
 	}
 	return why, false, err
 }
-
-func lacksImage(obstacle string) bool { return strings.HasPrefix(obstacle, "waiting for the image") }
 
 // movePatience is how long a command waits for a pod that may be moving to another node.
 const movePatience = 20 * time.Second
 
 // Await waits for a short while until the pod runs.
-func (p *Pod) Await(ctx context.Context, progress func(string)) error {
+func (p *Pod) Await(ctx context.Context, progress func(i18n.Text)) error {
 	return p.poll(ctx, movePatience, progress, p.obstacle)
 }
 
 // poll asks until there is no obstacle, and tells each one that stays for a moment. It outlasts an API server that is away.
 func (p *Pod) poll(
-	ctx context.Context, limit time.Duration, progress func(string),
-	obstacle func(context.Context) (why string, lasts bool, err error),
+	ctx context.Context, limit time.Duration, progress func(i18n.Text),
+	obstacle func(context.Context) (why kubeapi.Obstacle, lasts bool, err error),
 ) error {
 	const pause, moment = 200 * time.Millisecond, 3 * time.Second
-	began, told := time.Now(), map[string]bool{}
-	for last, since := "", began; ; {
+	began, told := time.Now(), map[kubeapi.Obstacle]bool{}
+	for last, since := (kubeapi.Obstacle{}), began; ; {
 		why, lasts, err := obstacle(ctx)
 		if err != nil && target.MayRetry(err) && ctx.Err() == nil {
-			why, lasts, err = err.Error(), false, nil
+			why, lasts, err = kubeapi.Obstacle{Text: i18n.FromError(err)}, false, nil
 		}
 		switch {
-		case err != nil, why == "":
+		case err != nil, why.Text == "":
 			return err
 		case lasts, time.Since(began) > limit:
-			return i18n.Errorf("the manager in %s: %s", p, why)
+			return i18n.Errorf("the manager in %s: %s", p, why.Text)
 		case why != last:
 			last, since = why, time.Now()
 		case !told[why] && time.Since(since) > moment:
 			told[why] = true
-			progress("the manager: " + why)
+			progress(i18n.Textf("the manager: %s", why.Text))
 		}
 		if err := target.Pause(ctx, min(max(pause, time.Since(began)/20), moment)); err != nil {
-			return i18n.Errorf("the manager in %s: %s: %w", p, why, err)
+			return i18n.Errorf("the manager in %s: %s: %w", p, why.Text, err)
 		}
 	}
 }
@@ -132,7 +130,7 @@ func (p *Pod) poll(
 // Unused reports whether the pod does not run and has no machines, as after a first push that failed.
 func (p *Pod) Unused(ctx context.Context) (bool, error) {
 	why, _, err := p.obstacle(ctx)
-	if why == "" || err != nil {
+	if why.Text == "" || err != nil {
 		return false, err
 	}
 	machines, err := p.machines.List(ctx, p.Target, p.Domain)

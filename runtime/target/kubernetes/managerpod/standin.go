@@ -3,8 +3,8 @@ package managerpod
 import (
 	"context"
 	"errors"
-	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes"
@@ -29,13 +29,13 @@ func (s standIn) Review(ctx context.Context, machines []target.Spec) (cluster.Re
 		return r, err
 	}
 	grants, err := p.mayGrant(ctx)
-	kinds := "StatefulSet, Service, claim"
+	kinds := i18n.Text("StatefulSet, Service, claim")
 	if grants {
-		kinds += ", account, Role, binding"
+		kinds = "StatefulSet, Service, claim, account, Role, binding"
 	} else if refused := p.tryPod(ctx, false); errors.Is(refused, errNoAccount) { // the review has the others
-		r.Blockers = append(r.Blockers, refused.Error())
+		r.Blockers = append(r.Blockers, i18n.FromError(refused))
 	}
-	r.Notes = slices.Insert(r.Notes, 0, "+ install the manager "+p.name()+"  "+kinds)
+	r.Installs = i18n.Textf("install the manager %s  %s", p.name(), kinds)
 	return r, err
 }
 
@@ -58,7 +58,7 @@ func (s standIn) Leftovers(ctx context.Context, properties map[string]string, do
 
 func (s standIn) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	if l.ID == s.pod.name() {
-		return s.pod.delete(ctx, &kubeapi.PersistentVolumeClaim{}, func(string) {})
+		return s.pod.delete(ctx, &kubeapi.PersistentVolumeClaim{}, func(i18n.Text) {})
 	}
 	return s.Handler.Remove(ctx, properties, l)
 }
