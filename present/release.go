@@ -29,7 +29,7 @@ func ReleaseLabel(r api.Result) i18n.Text { return cmp.Or(results[r].label, i18n
 func ReleaseState(r api.Release) i18n.Text {
 	text := cmp.Or(results[r.Result].word, i18n.Raw(string(r.Result)))
 	if open := r.Rollout; open != nil {
-		text = rolloutState(open.State)
+		text = open.State.Label()
 		if open.Failed {
 			text = results[api.ReleaseFailed].word
 		} else if open.State == status.RolloutRunning {

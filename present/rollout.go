@@ -25,15 +25,7 @@ func Rollout(r status.RolloutStatus) i18n.Text {
 	if r.Failed {
 		return i18n.Textf("[[rollout]]%s failed, %s", name, progress)
 	}
-	return i18n.Textf("[[rollout]]%s is %s, %s", name, rolloutState(r.State), progress)
-}
-
-func rolloutState(s status.RolloutState) i18n.Text {
-	return cmp.Or(map[status.RolloutState]i18n.Text{
-		status.RolloutRunning: "[[rollout]]running", status.RolloutPaused: "[[rollout]]paused",
-		status.RolloutStalled: "[[rollout]]stalled", status.RolloutAborted: "[[rollout]]aborted",
-		status.RolloutDone: "[[rollout]]done",
-	}[s], i18n.Raw(string(s)))
+	return i18n.Textf("[[rollout]]%s is %s, %s", name, r.State.Label(), progress)
 }
 
 // RolloutTitle names a rollout and its release.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -35,7 +34,7 @@ func checkOperation(ctx context.Context, f deployment.Record, q api.OperationReq
 
 // confirmOperation is confirm for the operations that stop or destroy something.
 func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) error {
-	action, harms := operation.Words(op), false
+	action, harms := operation.Text(op), false
 	switch op := op.(type) {
 	case manager.Request:
 		harms = op.State != lifecycle.DeployedStarted
@@ -47,7 +46,7 @@ func confirmOperation(ctx context.Context, f deployment.Record, op manager.Op) e
 	case manager.Delete: // nothing of it is deployed, and scripts on the socket never had to confirm that
 		_, harms = api.GrantOf(ctx)
 	case manager.RunCommand: // it depends on a script of the user, like the next one
-		action, harms = "run the command "+op.Command, isProtected(ctx, f)
+		action, harms = i18n.Textf("run the command %s", op.Command), isProtected(ctx, f)
 	case manager.Raise:
 		harms = isProtected(ctx, f)
 	}
@@ -67,7 +66,7 @@ func checkFault(ctx context.Context, f deployment.Record, q api.FaultRequest) (f
 	case fault.Heal, fault.StartBroker:
 		return what, nil
 	}
-	return what, confirm(ctx, f, "inject the fault "+q.Fault)
+	return what, confirm(ctx, f, i18n.Textf("inject the fault %s", q.Fault))
 }
 
 // checkDrift is checkOperation for what is done about a machine that others changed.
@@ -75,46 +74,45 @@ func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) er
 	if q.Choice != api.DriftReplace {
 		return nil
 	}
-	return confirm(ctx, f, "replace the machine "+q.Path)
+	return confirm(ctx, f, i18n.Textf("replace the machine %s", q.Path))
 }
 
 // checkRemoval is checkOperation for the removal of the application. Its question lists what goes.
 func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error {
-	action := "destroy the application"
+	action := i18n.Text("destroy the application")
 	if volumes {
-		action += " and its volumes"
+		action = "destroy the application and its volumes"
 	}
 	err := confirm(ctx, f, action)
 	if question, is := err.(*api.Error); is && question.Is(api.ErrConfirm) {
-		return question.With("steps", removalSteps(ctx, f))
+		return question.WithText("steps", removalSteps(ctx, f))
 	}
 	return err
 }
 
 // removalSteps returns the lines of the steps that remove an application, children first.
-func removalSteps(ctx context.Context, f deployment.Record) string {
+func removalSteps(ctx context.Context, f deployment.Record) i18n.Text {
 	app, err := f.App(ctx)
 	if err != nil {
-		return "its instances cannot be listed: " + err.Error()
+		return i18n.Textf("its instances cannot be listed: %s", err)
 	}
-	lines := []string{fmt.Sprintf("%s in %s: these steps will be done:", f.Name, f.Environment)}
+	lines := []i18n.Text{i18n.Textf("%s in %s: these steps will be done:", f.Name, f.Environment)}
 	_, _, err = f.OnHost().FindManager(ctx, "", f.Reference())
 	recipes := !errors.Is(err, api.ErrNoManager) || f.NeedsManagerToEnd(time.Now())
 	for _, st := range slices.Backward(app.Statuses) {
-		step := "undeploy"
+		step := i18n.Textf("- undeploy %s (%s)", st.Path, st.Component)
 		if st.Machine {
-			step = "remove machine"
+			step = i18n.Textf("- remove machine %s (%s)", st.Path, st.Component)
 		}
 		if st.State != lifecycle.NotDeployed && (st.Machine || recipes) {
-			text := fmt.Sprintf("- %s %s (%s)  %s", step, st.Path, st.Component, st.Address)
-			lines = append(lines, "  "+strings.TrimSpace(text))
+			lines = append(lines, i18n.Join("  ", step, i18n.Raw(st.Address)))
 		}
 	}
-	warning := "undeploy recipes may delete data"
+	warning := i18n.Text("undeploy recipes may delete data, and the disks of removed machines are lost")
 	if !recipes {
-		warning = "no manager runs, so no stop or undeploy recipe does"
+		warning = "no manager runs, so no stop or undeploy recipe does, and the disks of removed machines are lost"
 	}
-	return strings.Join(append(lines, "  "+warning+", and the disks of removed machines are lost"), "\n")
+	return i18n.Join("\n  ", append(lines, warning)...)
 }
 
 func isProtected(ctx context.Context, f deployment.Record) bool {
@@ -123,8 +121,8 @@ func isProtected(ctx context.Context, f deployment.Record) bool {
 
 // confirm returns an error unless an action that stops or destroys something may be done. An environment wants its
 // name if it is protected, or if the client can ask a user. action completes "this will".
-func confirm(ctx context.Context, f deployment.Record, action string) error {
-	caller, question := api.CallerOf(ctx), api.ErrConfirm.With("environment", f.Environment).With("action", action)
+func confirm(ctx context.Context, f deployment.Record, action i18n.Text) error {
+	caller, question := api.CallerOf(ctx), api.ErrConfirm.With("environment", f.Environment).WithText("action", action)
 	switch {
 	case f.Environment == "":
 	case caller.Confirmed != "":
@@ -150,9 +148,9 @@ func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
 	if err := cmp.Or(p.Is(a.Digest), p.Is(a.Shown), p.Blocked()); err != nil {
 		return err
 	}
-	losses := strings.Join(i18n.Strings(p.Losses()), "\n")
+	losses := i18n.Join("\n", p.Losses()...)
 	if a.Upgrade && p.LosesData && p.Rollout == nil { // an open rollout was confirmed when it began
-		return api.ErrLosesData.With("digest", p.Digest).With("losses", losses).Errorf(
+		return api.ErrLosesData.With("digest", p.Digest).WithText("losses", losses).Errorf(
 			"the plan can lose data, so it is no mere upgrade: if that is right, give only its digest %s", p.Digest)
 	}
 	if p.Confirm == "" || a.Digest != "" || a.Upgrade {
@@ -161,7 +159,7 @@ func checkApproval(ctx context.Context, p api.Plan, a api.Approval) error {
 	if answer := api.CallerOf(ctx).Confirmed; answer != "" {
 		return checkName(answer, p.Confirm)
 	}
-	return api.ErrConfirm.With("environment", p.Confirm).With("digest", p.Digest).With("losses", losses).Errorf(
+	return api.ErrConfirm.With("environment", p.Confirm).With("digest", p.Digest).WithText("losses", losses).Errorf(
 		"the plan stops something that runs: if that is right, give its digest %s, or confirm with the name %s",
 		p.Digest, p.Confirm)
 }

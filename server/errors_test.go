@@ -28,7 +28,7 @@ func (f failure) check(s script, headers ...string) {
 	s.t.Helper()
 	e := s.refused(f.status, f.code, f.request, headers...)
 	for _, name := range slices.Sorted(maps.Keys(f.args)) {
-		if e.Args[name] != f.args[name] {
+		if e.Args[name].String() != f.args[name] {
 			s.t.Errorf("%s: the arguments are %v, want %v", f.request, e.Args, f.args)
 		}
 	}

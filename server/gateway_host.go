@@ -54,8 +54,8 @@ func (g *Gateway) environment() (e environment.Environment, p platform.Platform,
 	}
 	missing, err := deployment.TrustIn(g.Options.Root).Missing(g.trustedAs(), deployment.TargetUses(e.Target))
 	if err == nil && len(missing) > 0 {
-		needed := &trust.Needed{Folder: "on the host of its manager, " + name, Uses: missing}
-		err = api.ErrUntrusted.With("environment", name).Errorf("%w", needed)
+		needed := &trust.Needed{Folder: name, Uses: missing}
+		err = api.ErrUntrusted.With("environment", name).Errorf("on the host of its manager, %w", needed)
 	}
 	return e, p, err
 }

@@ -60,7 +60,7 @@ func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send f
 		case !absent && !errors.Is(err, api.ErrUnresponsive):
 			return err
 		case !noted && !(absent && f.IsBusy()):
-			note := api.LogLine{Note: "waiting for more output: " + err.Error()}
+			note := api.LogLine{Note: i18n.Textf("waiting for more output: %s", err)}
 			if err := cmp.Or(f.StoredLogs(&q, send), send(note)); err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 func removalProgress(result *api.Removal, send func(api.RemovalPart) error) removal.Progress {
 	return func(r api.Report) {
 		if r.Unclean != "" {
-			result.Unclean = append(result.Unclean, r.Unclean.String())
+			result.Unclean = append(result.Unclean, r.Unclean)
 		}
 		_ = send(api.RemovalPart{Text: r.Text}) // a client that has ended cancels the context
 	}

@@ -83,7 +83,7 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.NamesRequest, send fu
 	defer v.release()
 	var f deployment.Record // with what protects the environment: nothing needs to be deployed
 	f.Source, f.Environment = g.files()
-	if err := confirm(ctx, f, "remove the volumes "+strings.Join(q.Names, ", ")); err != nil {
+	if err := confirm(ctx, f, i18n.Textf("remove the volumes %s", strings.Join(q.Names, ", "))); err != nil {
 		return err
 	}
 	for _, name := range q.Names {

@@ -188,7 +188,7 @@ func TestStoredStatesAreNotKnown(t *testing.T) {
 		t.Errorf("the status: %+v, %v", st, err)
 	}
 	e, err := client.Get(soon(t), c, api.GetWhy, api.PathQuery{Path: "/vm/server"})
-	if word, _ := e.Now(); err != nil || e.Started() || word != api.NotKnown || len(e.Advice) != 1 {
+	if word, _ := e.Now(); err != nil || e.Started() || word.String() != api.NotKnown.String() || len(e.Advice) != 1 {
 		t.Errorf("why: %+v, %v", e, err)
 	}
 	if p := d.gatewayPlan(api.PlanQuery{}); !p.Empty || !slices.Equal(p.Unknown, []string{"/vm"}) {

@@ -70,7 +70,7 @@ func refuseUnapproved(d *served, p api.Plan) {
 	shown := `POST /v1/apply {"shown": "` + p.Digest + `"}`
 	for _, request := range []string{"POST /v1/apply", "POST /v1/apply {}", `POST /v1/apply {"orBack": true}`, shown} {
 		e := d.refused(http.StatusPreconditionRequired, "confirmation_needed", request)
-		if e.Args["environment"] != p.Confirm || e.Args["digest"] != p.Digest {
+		if e.Args["environment"].String() != p.Confirm || e.Args["digest"].String() != p.Digest {
 			d.t.Errorf("%s: the arguments are %v", request, e.Args)
 		}
 		d.refused(http.StatusPreconditionFailed, "wrong_confirmation", request, confirming("yes"))
@@ -165,7 +165,7 @@ func (d *served) restore() {
 func refuseUnconfirmed(d *served, request string, headers []string) {
 	d.t.Helper()
 	e := d.refused(http.StatusPreconditionRequired, "confirmation_needed", request, headers...)
-	if e.Args["environment"] != d.Environment || e.Args["action"] == "" {
+	if e.Args["environment"].String() != d.Environment || e.Args["action"].String() == "" {
 		d.t.Errorf("%s: the arguments are %v", request, e.Args)
 	}
 	wrong := append(slices.Clip(headers), confirming("shop"))
@@ -178,7 +178,7 @@ func TestQuestionBeforeDownListsWhatGoes(t *testing.T) {
 		d := started(t, protected)
 		ended := d.manage()
 		const down = "POST /v1/applications/shop/down"
-		steps := d.refused(http.StatusPreconditionRequired, "confirmation_needed", down).Args["steps"]
+		steps := d.refused(http.StatusPreconditionRequired, "confirmation_needed", down).Args["steps"].String()
 		if !strings.Contains(steps, "undeploy /vm/server") || !strings.Contains(steps, "remove machine /vm") {
 			t.Error(steps)
 		}
@@ -230,7 +230,7 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 			t.Errorf("the untrusted uses are %v", p.Untrusted)
 		}
 		for _, request := range []string{applyAndWait, `POST /v1/apply {"digest": "` + p.Digest + `"}`, trusting(later)} {
-			if e := d.refused(http.StatusForbidden, "untrusted", request, confirming(ordinary)); e.Args["folder"] != d.Source {
+			if e := d.refused(http.StatusForbidden, "untrusted", request, confirming(ordinary)); e.Args["folder"].String() != d.Source {
 				t.Errorf("the arguments are %v", e.Args)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -123,8 +124,8 @@ func (r *run) stuck(ctx context.Context) error {
 	}
 	for _, i := range st.Instances {
 		if word, _ := i.Now(); !i.Started() {
-			reason := cmp.Or(i.Problem, strings.Join(i.Waits, "; "))
-			f.lines = append(f.lines, strings.TrimSuffix(i.Path+" is "+word+": "+reason, ": "))
+			reason := cmp.Or(i.Problem, i18n.Join("; ", i.Waits...)).String()
+			f.lines = append(f.lines, strings.TrimSuffix(i.Path+" is "+word.String()+": "+reason, ": "))
 		}
 	}
 	return f

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Role is what a client must be allowed to do for a request. The owner of a socket has all roles.
@@ -106,10 +108,10 @@ type ListenSettings struct {
 // Listening describes the TCP port of a manager.
 type Listening struct {
 	ListenSettings
-	Address     string `json:"address,omitempty"`     // its URL; "" if it does not listen
-	Fingerprint string `json:"fingerprint,omitempty"` // of its certificate, if it made that itself
-	PEM         string `json:"pem,omitempty"`         // that certificate
-	Problem     string `json:"problem,omitempty"`     // why it does not listen although it should
+	Address     string    `json:"address,omitempty"`     // its URL; "" if it does not listen
+	Fingerprint string    `json:"fingerprint,omitempty"` // of its certificate, if it made that itself
+	PEM         string    `json:"pem,omitempty"`         // that certificate
+	Problem     i18n.Text `json:"problem,omitempty"`     // why it does not listen although it should
 }
 
 // TunnelRequest has what a browser sends as its body.

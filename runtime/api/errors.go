@@ -14,9 +14,9 @@ type Code string
 
 // Error is the last line of a response to a request that failed.
 type Error struct {
-	Message i18n.Text         `json:"error"`          // the text for users, in English
-	Code    Code              `json:"code,omitempty"` // the kind, for programs; missing in version 1 of the API
-	Args    map[string]string `json:"args,omitempty"` // the parts of the message, for programs
+	Message i18n.Text            `json:"error"`          // the text for users, in English
+	Code    Code                 `json:"code,omitempty"` // the kind, for programs; missing in version 1 of the API
+	Args    map[string]i18n.Text `json:"args,omitempty"` // the parts of the message, for programs
 
 	cause error
 }
@@ -132,15 +132,21 @@ func (e *Error) Errorf(format i18n.Text, args ...any) *Error {
 }
 
 // With returns the error with one more argument.
-func (e *Error) With(name, value string) *Error {
+func (e *Error) With(name, value string) *Error { return e.WithText(name, i18n.Raw(value)) }
+
+// WithText is With for an argument that clients show to users.
+func (e *Error) WithText(name string, value i18n.Text) *Error {
 	with := *e
-	with.Args = map[string]string{name: value}
+	with.Args = map[string]i18n.Text{name: value}
 	maps.Copy(with.Args, e.Args)
 	return &with
 }
 
 // Arg returns an argument of the Error that an error wraps; "" if it has none.
-func Arg(err error, name string) string {
+func Arg(err error, name string) string { return ArgText(err, name).String() }
+
+// ArgText is Arg for an argument that is shown to users.
+func ArgText(err error, name string) i18n.Text {
 	if e, is := errors.AsType[*Error](err); is {
 		return e.Args[name]
 	}

@@ -22,7 +22,7 @@ type LogLine struct {
 	// Skipped is how many lines before it left the log before its reader got them.
 	Skipped uint64 `json:"skipped,omitempty"`
 	// Note says why no lines can come for a while, if stay was requested. The other fields are empty then.
-	Note string `json:"note,omitempty"`
+	Note i18n.Text `json:"note,omitempty"`
 }
 
 // LogQuery selects lines of a log.

@@ -147,14 +147,14 @@ type RemovalPart struct {
 // Removal describes an application that was removed.
 type Removal struct {
 	Application
-	Environment string   `json:"environment,omitempty"`
-	Unclean     []string `json:"unclean,omitempty"` // the recipes that failed or were killed
+	Environment string      `json:"environment,omitempty"`
+	Unclean     []i18n.Text `json:"unclean,omitempty"` // the recipes that failed or were killed
 	KeptVolumes
 }
 
 // KeptVolumes says which volumes stay after a removal.
 type KeptVolumes struct {
-	Volumes        int      `json:"volumes,omitempty"`        // how many volumes are kept
-	CloudVolumes   []Volume `json:"cloudVolumes,omitempty"`   // those of them that a cloud charges for
-	VolumesUnknown string   `json:"volumesUnknown,omitempty"` // why it is not known which volumes a cloud keeps
+	Volumes        int       `json:"volumes,omitempty"`        // how many volumes are kept
+	CloudVolumes   []Volume  `json:"cloudVolumes,omitempty"`   // those of them that a cloud charges for
+	VolumesUnknown i18n.Text `json:"volumesUnknown,omitempty"` // why it is not known which volumes a cloud keeps
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -64,18 +65,18 @@ type Status struct {
 	// Rules is what the application does by itself.
 	Rules []status.RuleStatus `json:"rules,omitempty"`
 	// Alarms say why rules, jobs or probes do not do their work.
-	Alarms []string `json:"alarms,omitempty"`
+	Alarms []i18n.Text `json:"alarms,omitempty"`
 	// Faults are the active injected faults.
 	Faults []Fault `json:"faults,omitempty"`
 }
 
 // BrokerInfo is the broker of a deployment.
 type BrokerInfo struct {
-	Kind    string `json:"kind"` // embedded, rabbitmq, or an address
-	Address string `json:"address,omitempty"`
-	State   string `json:"state"`            // the state of the connection, for users
-	Reason  string `json:"reason,omitempty"` // the reason of the last problem
-	Next    string `json:"next,omitempty"`   // the broker to which agents are switching
+	Kind    string    `json:"kind"` // embedded, rabbitmq, or an address
+	Address string    `json:"address,omitempty"`
+	State   i18n.Text `json:"state"`            // the state of the connection, for users
+	Reason  string    `json:"reason,omitempty"` // the reason of the last problem
+	Next    string    `json:"next,omitempty"`   // the broker to which agents are switching
 }
 
 // Instance is one instance of the application.
@@ -88,12 +89,12 @@ type Instance struct {
 	Address   string          `json:"address,omitempty"`
 	MachineID string          `json:"machineId,omitempty"` // the id of a machine at its provider
 	Published string          `json:"published,omitempty"` // its ports on the host; only gateways know them
-	Problem   string          `json:"problem,omitempty"`   // the last failure
-	Waits     []string        `json:"waits,omitempty"`     // why it is not started
+	Problem   i18n.Text       `json:"problem,omitempty"`   // the last failure
+	Waits     []i18n.Text     `json:"waits,omitempty"`     // why it is not started
 	Output    []string        `json:"output,omitempty"`    // the last lines of the recipe that failed
 	Job       bool            `json:"job,omitempty"`       // its start recipe does its work and ends
 	// Advice are commands that give it what it waits for.
-	Advice []string `json:"advice,omitempty"`
+	Advice []i18n.Text `json:"advice,omitempty"`
 	// Unknown is set while no manager hears the agent of its machine. State is then the stored one.
 	Unknown bool `json:"unknown,omitempty"`
 	// UpdateFailed is set if it runs, but could not apply the last change of its imports.
@@ -111,8 +112,8 @@ type Instance struct {
 	Service bool   `json:"service,omitempty"` // its agent keeps a process running for it
 	Crashes int    `json:"crashes,omitempty"` // how often that process ended by itself
 	// Condition is set if it says more than the state, such as crashed, start failed, draining or outdated.
-	Condition string `json:"condition,omitempty"`
-	Details   string `json:"details,omitempty"` // why it is in that condition, for users
+	Condition i18n.Text `json:"condition,omitempty"`
+	Details   i18n.Text `json:"details,omitempty"` // why it is in that condition, for users
 	// Cause is the last line of output of the failure, and the line of the recipe that it names.
 	Cause lifecycle.Cause `json:"cause,omitzero"`
 	// Draining are the paths of the importers that its stop waits for.
@@ -134,20 +135,20 @@ type Unreachable struct {
 }
 
 // NotKnown is what users read instead of a state that is only stored.
-const NotKnown = "not known"
+const NotKnown i18n.Text = "[[state]]not known"
 
 // Now returns the state as users know it, and since when. The state of an instance on an unreachable machine is unknown, and
 // a started job is done.
-func (i Instance) Now() (word string, since time.Time) {
+func (i Instance) Now() (word i18n.Text, since time.Time) {
 	switch {
 	case i.Unknown:
 		return NotKnown, i.Since
 	case i.Unreachable != nil && !i.Machine:
-		return "unreachable", i.Unreachable.Since
+		return "[[state]]unreachable", i.Unreachable.Since
 	case i.Job && i.State == lifecycle.DeployedStarted:
-		return "done", i.Since
+		return "[[state]]done", i.Since
 	}
-	return i.State.Word(), i.Since
+	return i.State.Words(), i.Since
 }
 
 // Started reports whether it is known to be started.
@@ -187,9 +188,9 @@ func (s Status) Unknown() (count int) {
 
 // Explanation says why an instance is in its state.
 type Explanation struct {
-	Instance          // Component is "" if there is no such instance
-	Reasons  []string `json:"reasons"` // why it is in its state
-	Advice   []string `json:"advice"`  // commands that give it what it waits for
+	Instance             // Component is "" if there is no such instance
+	Reasons  []i18n.Text `json:"reasons"` // why it is in its state
+	Advice   []i18n.Text `json:"advice"`  // commands that give it what it waits for
 }
 
 // Settled reports whether every instance is started and has applied its imports. Former values do not count. For a manager

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -106,10 +107,16 @@ const (
 	Closed
 )
 
-var statusNames = [...]string{"idle", "connecting", "configuring", "ready", "waiting to try again", "failing", "closed"}
+var statusNames = [...]i18n.Text{
+	"[[broker]]idle", "[[broker]]connecting", "[[broker]]configuring", "[[broker]]ready",
+	"[[broker]]waiting to try again", "[[broker]]failing", "[[broker]]closed",
+}
 
 // String returns the status for users.
-func (s Status) String() string { return statusNames[s] }
+func (s Status) String() string { return s.Label().String() }
+
+// Label returns the status for users.
+func (s Status) Label() i18n.Text { return statusNames[s] }
 
 // State describes a connection for users.
 type State struct {

@@ -285,7 +285,7 @@ func (s *Running) Externals() []api.External {
 }
 
 // bindings returns the commands that bind what a component still lacks.
-func (s *Running) bindings(g *model.Graph, component string) (commands []string) {
+func (s *Running) bindings(g *model.Graph, component string) (commands []i18n.Text) {
 	needs := ExternalPrefixes(g, g.Component(component))
 	if len(needs) == 0 {
 		return nil
@@ -296,14 +296,16 @@ func (s *Running) bindings(g *model.Graph, component string) (commands []string)
 		case len(e.Others) > 0:
 			commands = append(commands, bindCommand(s.Name, e.Prefix))
 		default:
-			commands = append(commands, fmt.Sprintf("roboconf up --domain %s DIR for an application that exports %s, then %s",
+			commands = append(commands, i18n.Textf("roboconf up --domain %s DIR for an application that exports %s, then %s",
 				s.Domain, e.Prefix, bindCommand(s.Name, e.Prefix)))
 		}
 	}
 	return commands
 }
 
-func bindCommand(app, prefix string) string { return shellword.Join("roboconf", "bind", app, prefix) }
+func bindCommand(app, prefix string) i18n.Text {
+	return i18n.Raw(shellword.Join("roboconf", "bind", app, prefix))
+}
 
 // adviseBindings tells the instances that wait how to bind what they lack.
 func (s *Running) adviseBindings(g *model.Graph, list []api.Instance) {

@@ -373,9 +373,9 @@ func (s *Running) Status() api.Status {
 	st := s.Current().RecordedStatus()
 	st.Running, st.Pid, st.Revision = true, os.Getpid(), revision
 	state := s.manager.Bus().State()
-	st.Broker.State, st.Broker.Reason = state.Status.String(), state.Reason
+	st.Broker.State, st.Broker.Reason = state.Status.Label(), state.Reason
 	st.Instances, st.Faults = s.Current().instances(app.Graph, app.Statuses), s.faults.List(s.Name)
-	st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
+	st.Rules, st.Alarms = app.Automation.Rules, app.Automation.AlarmWords()
 	s.adviseBindings(app.Graph, st.Instances)
 	outlooks := s.outlooks(app)
 	for n, i := range st.Instances {
@@ -388,7 +388,7 @@ func (s *Running) Status() api.Status {
 
 // RecordedStatus returns what is known from the record alone.
 func (f Record) RecordedStatus() api.Status {
-	next, state := "", "not running"
+	next, state := "", i18n.Text("[[broker]]not running")
 	if f.Next != nil {
 		next = string(f.Next.Broker)
 	}

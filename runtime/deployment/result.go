@@ -3,8 +3,11 @@ package deployment
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/runtime/status"
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -14,34 +17,21 @@ import (
 
 // request is an operation of a command that concerns the state of an instance and of those below it.
 type request struct {
-	at   time.Time
-	verb string
-	path string
+	at time.Time
+	status.Action
 }
-
-// The verbs of requests, as managerd writes them into the history.
-const (
-	verbStartAll    = "deploy and start "
-	verbStopAll     = "stop "
-	verbUndeployAll = "undeploy "
-	verbRemove      = "remove "
-	verbAdd         = "add "
-	verbStart       = "request DEPLOYED_STARTED of "
-	verbStop        = "request DEPLOYED_STOPPED of "
-	verbUndeploy    = "request NOT_DEPLOYED of "
-)
 
 // requests are those of one run of a command, the oldest first.
 type requests []request
 
 // requestsOf returns the requests of a run from records, the oldest first.
 func requestsOf(records []api.Record, id string) (list requests) {
-	verbs := []string{verbStartAll, verbStopAll, verbUndeployAll, verbRemove, verbAdd, verbStart, verbStop, verbUndeploy}
+	verbs := []status.Verb{
+		status.VerbStartAll, status.VerbStopAll, status.VerbUndeployAll, status.VerbRemove, status.VerbAdd, status.VerbRequest,
+	}
 	for _, r := range records {
-		for _, verb := range verbs {
-			if path, is := strings.CutPrefix(r.Text.String(), verb); is && r.Operation == id && r.Kind == "operation" {
-				list = append(list, request{r.At, verb, path})
-			}
+		if action := r.Did(); r.Operation == id && r.Kind == "operation" && slices.Contains(verbs, action.Verb) {
+			list = append(list, request{r.At, action})
 		}
 	}
 	return list
@@ -50,20 +40,21 @@ func requestsOf(records []api.Record, id string) (list requests) {
 // fulfilledBy reports whether an instance is as a request wants it. concerns is false if the request says nothing about
 // the instance.
 func (r request) fulfilledBy(st manager.Status) (fulfilled, concerns bool) {
-	own := st.Path == r.path
-	if !own && !strings.HasPrefix(st.Path, r.path+"/") {
+	own := st.Path == r.Path
+	if !own && !strings.HasPrefix(st.Path, r.Path+"/") {
 		return false, false
 	}
 	known := !st.Unknown && st.Unreachable == nil
-	switch r.verb {
-	case verbStartAll, verbStart:
-		return known && st.State == lifecycle.DeployedStarted, own || r.verb == verbStartAll
-	case verbStopAll, verbStop: // only the request for the state of one instance deploys it
-		absent := st.State == lifecycle.NotDeployed && (!own || r.verb == verbStopAll)
+	asks := func(state lifecycle.State) bool { return r.Verb == status.VerbRequest && r.State == state }
+	switch {
+	case r.Verb == status.VerbStartAll, asks(lifecycle.DeployedStarted):
+		return known && st.State == lifecycle.DeployedStarted, own || r.Verb == status.VerbStartAll
+	case r.Verb == status.VerbStopAll, asks(lifecycle.DeployedStopped): // only the request for the state of one instance deploys it
+		absent := st.State == lifecycle.NotDeployed && (!own || r.Verb == status.VerbStopAll)
 		return known && (st.State == lifecycle.DeployedStopped || absent), !st.Machine
-	case verbUndeployAll, verbUndeploy:
+	case r.Verb == status.VerbUndeployAll, asks(lifecycle.NotDeployed):
 		return st.State == lifecycle.NotDeployed, true
-	case verbRemove:
+	case r.Verb == status.VerbRemove:
 		return !st.Dying, true
 	}
 	return true, true // a new instance is not subject to earlier requests

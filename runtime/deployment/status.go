@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
@@ -47,7 +48,7 @@ func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance 
 	out, present := make([]api.Instance, len(list)), explain.At(time.Now(), g, list)
 	for i, s := range list {
 		if out[i] = f.instance(present, s); g != nil && s.State.Waits() {
-			out[i].Waits = explain.Answer{Reasons: present.Why(s.Path).Reasons}.Lines()
+			out[i].Waits = reasonsOf(present.Why(s.Path))
 		}
 	}
 	return out
@@ -64,9 +65,9 @@ func (f Record) instance(present *explain.Present, s manager.Status) api.Instanc
 		i.Unreachable = &api.Unreachable{Machine: u.Machine, Since: u.Since, Reason: u.Why, Withdrawn: u.Withdrawn}
 	}
 	if s.Failure != nil {
-		i.Problem = s.Failure.String()
+		i.Problem = s.Failure.Words()
 		if !s.Failure.Next.IsZero() {
-			i.Problem += "; " + s.Failure.Again(time.Now())
+			i.Problem = i18n.Textf("%s; %s", i.Problem, s.Failure.Retry(time.Now()))
 		}
 		if !s.Service || s.Failure.Cause.Output != "" { // otherwise the last lines are those of an earlier process
 			i.Output = f.LastOutput(s.Path, s.Failure.Operation)
@@ -81,10 +82,10 @@ func describe(i *api.Instance, s manager.Status, sum explain.Summary) {
 	i.Digest, i.Upgrade = s.Version.Short(), explain.Needs(s).String()
 	i.Service, i.Crashes, i.Draining = s.Service, s.Crashes, s.Draining
 	i.Age, i.Weight, i.Surge = s.Age, s.Weight, s.Surge
-	if word, _ := i.Now(); word != sum.Word.String() && s.Unreachable == nil {
-		i.Condition, i.Details = sum.Word.String(), sum.Reason().String()
+	if word, _ := i.Now(); word.Pack() != sum.Word.Pack() && s.Unreachable == nil {
+		i.Condition, i.Details = sum.Word, sum.Reason()
 	} else if s.Service && s.State == lifecycle.Starting {
-		i.Details = sum.Reason().String()
+		i.Details = sum.Reason()
 	}
 	if s.Failure != nil && explain.Failing(s) {
 		i.Cause = s.Failure.Cause

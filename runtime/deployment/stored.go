@@ -20,7 +20,7 @@ func (f Record) StoredStatus() (api.Status, error) {
 	app, err := f.StoredApp(f.Name)
 	if app.Graph != nil {
 		st.Instances = f.instances(app.Graph, app.Statuses)
-		st.Rules, st.Alarms = app.Automation.Rules, app.Automation.Alarms
+		st.Rules, st.Alarms = app.Automation.Rules, app.Automation.AlarmWords()
 		f.Releases().AddTo(&st, app)
 	}
 	return st, err

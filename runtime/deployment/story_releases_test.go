@@ -146,7 +146,7 @@ func TestStatusNamesTheReleaseOfEachInstance(t *testing.T) {
 		}
 		st := s.Status()
 		if i := st.Instances[1]; st.Release.Number != 3 || i.Release.Number != 1 || i.Upgrade != "restart" ||
-			i.Condition != "outdated" {
+			i.Condition.String() != "outdated" {
 			t.Errorf("%v: %+v", st.Release, i)
 		}
 		if p := s.plan(forward).Summary(); !p.Empty || !p.Same || len(p.Behind) != 1 {

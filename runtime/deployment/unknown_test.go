@@ -52,7 +52,7 @@ func TestAgentThatEndsAtItsStartIsReported(t *testing.T) {
 	if err := s.Started(soon(t)); !errors.Is(err, api.ErrStuck) {
 		t.Errorf("waiting ends with %v", err)
 	}
-	if machine := s.Status().Instances[0]; !strings.Contains(machine.Problem, "the journal is damaged") {
+	if machine := s.Status().Instances[0]; !strings.Contains(machine.Problem.String(), "the journal is damaged") {
 		t.Errorf("the machine: %+v", machine)
 	}
 }

@@ -83,7 +83,7 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	if err := s.manager.Wait(soon(t), s.Name, failed); err != nil {
 		t.Fatal(err)
 	}
-	if st := s.Status().Instances[0]; st.State != lifecycle.Problem || !strings.Contains(st.Problem, errSetup.Error()) {
+	if st := s.Status().Instances[0]; st.State != lifecycle.Problem || !strings.Contains(st.Problem.String(), errSetup.Error()) {
 		t.Errorf("the machine is %+v", st)
 	}
 	if s.Barrier().State != barrier.Failed {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/managerd"
@@ -27,7 +28,7 @@ func (f Record) ExplainStored(path string) (api.Explanation, error) {
 	}
 	e, err := f.explain(app, path)
 	if e.Unknown {
-		e.Advice = append(e.Advice, "its manager is not running: "+f.startCommand()+" starts it")
+		e.Advice = append(e.Advice, i18n.Textf("its manager is not running: %s starts it", f.startCommand()))
 	}
 	return e, err
 }
@@ -38,19 +39,27 @@ func (f Record) explain(app managerd.App, path string) (api.Explanation, error) 
 		return api.Explanation{}, f.NoInstance(path)
 	}
 	present := explain.At(time.Now(), app.Graph, app.Statuses)
-	e := api.Explanation{Instance: f.instance(present, now), Reasons: []string{}, Advice: []string{}}
+	e := api.Explanation{Instance: f.instance(present, now), Reasons: []i18n.Text{}, Advice: []i18n.Text{}}
 	kept, _ := f.Releases().List(app) // plans report a damaged index
 	e.Release = kept.RunBy(now).Name()
 	if now.Unknown {
-		e.Reasons = []string{path + " was " + now.State.Word() + " when its agent was last heard"}
+		e.Reasons = []i18n.Text{i18n.Textf("%s was %s when its agent was last heard", path, now.State)}
 		return e, nil
 	}
 	answer := present.Why(path)
-	e.Reasons = explain.Answer{Reasons: answer.Reasons}.Lines()
+	e.Reasons = reasonsOf(answer)
 	for _, a := range answer.Advice {
-		e.Advice = append(e.Advice, a.String())
+		e.Advice = append(e.Advice, a.Words())
 	}
 	return e, nil
+}
+
+// reasonsOf returns the lines of an answer without its advice.
+func reasonsOf(a explain.Answer) (texts []i18n.Text) {
+	for _, line := range (explain.Answer{Reasons: a.Reasons}).Outline() {
+		texts = append(texts, line.Words)
+	}
+	return texts
 }
 
 // NoInstance returns the error for a path without an instance.

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -133,4 +134,13 @@ func (r RolloutStatus) Progress() (done, all int) {
 		return r.Upgraded, r.Upgrades
 	}
 	return r.Done, r.Steps
+}
+
+// Label returns the state for users.
+func (s RolloutState) Label() i18n.Text {
+	return cmp.Or(map[RolloutState]i18n.Text{
+		RolloutRunning: "[[rollout]]running", RolloutPaused: "[[rollout]]paused",
+		RolloutStalled: "[[rollout]]stalled", RolloutAborted: "[[rollout]]aborted",
+		RolloutDone: "[[rollout]]done",
+	}[s], i18n.Raw(string(s)))
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
@@ -169,9 +170,9 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
 		p.linkTo("Its timeline", url.Values{"view": {"timeline"}, "path": {path}}),
 	}
-	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(e.Reasons...)}
+	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(i18n.Strings(e.Reasons)...)}
 	for _, advice := range e.Advice {
-		why.Lines = append(why.Lines, p.Say("→ "+advice))
+		why.Lines = append(why.Lines, p.Say("→ "+advice.String()))
 	}
 	for _, line := range e.Output {
 		why.Output = append(why.Output, sanitize.Plain(line))

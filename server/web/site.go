@@ -87,9 +87,9 @@ func (s *Site) resume() {
 	if last.listener != nil || s.settings.Port == 0 {
 		return
 	}
-	if err := s.open(s.settings); err != nil && err.Error() != last.Problem {
+	if err := s.open(s.settings); err != nil && err.Error() != last.Problem.String() {
 		s.log.Warn("listen on TCP", "error", err)
-		s.port.Store(&port{Listening: api.Listening{ListenSettings: s.settings.ListenSettings, Problem: err.Error()}})
+		s.port.Store(&port{Listening: api.Listening{ListenSettings: s.settings.ListenSettings, Problem: i18n.FromError(err)}})
 	}
 }
 

@@ -185,7 +185,7 @@ func TestAStoredPortThatIsTakenIsReportedAndTriedAgain(t *testing.T) {
 	format1 := fmt.Appendf(nil, `{"version":1,"listen":"127.0.0.1:%d","historical":true,"port":%[1]d}`, other.settings.Port)
 	must(0, os.WriteFile(filepath.Join(dir, settingsFile), format1, 0o600))
 	s := openSite(t, dir)
-	if l := s.Listening(); l.Address != "" || !strings.Contains(l.Problem, "in use") {
+	if l := s.Listening(); l.Address != "" || !strings.Contains(l.Problem.String(), "in use") {
 		t.Errorf("with a port that is taken: %+v", l)
 	}
 	other.Close()

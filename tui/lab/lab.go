@@ -305,7 +305,7 @@ func (r *Run) End() live.Work {
 			err = errors.Join(err, r.in.Disconnect())
 		})
 		if err == nil && removal.Unclean != nil {
-			return live.Unclean(removal.Unclean)
+			return live.Unclean(i18n.Strings(removal.Unclean))
 		}
 		return err
 	}

@@ -110,7 +110,7 @@ func (s *Set) Await(ctx context.Context, timeout time.Duration) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			reason := cmp.Or(st.Reason, st.Status.String())
+			reason := cmp.Or(i18n.Raw(st.Reason), st.Status.Label())
 			return i18n.Errorf("the broker cannot be used, so nobody can ask the agents (%s)", reason)
 		}
 	}

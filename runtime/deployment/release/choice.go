@@ -83,7 +83,7 @@ func (p Choice) RolloutNote(r manager.RolloutStatus, empty bool) planline.Line {
 	case r.Open() && r.NoReturn != "" && !empty:
 		return planline.Warningf("this replaces rollout %d past its point of no return, and cannot be aborted either", r.ID)
 	case r.HasSteps() && (!p.Same || !empty):
-		return planline.Notef("this replaces rollout %d, which is %s", r.ID, r.State)
+		return planline.Notef("this replaces rollout %d, which is %s", r.ID, r.State.Label())
 	}
 	return planline.Line{}
 }

@@ -30,7 +30,7 @@ const probation = time.Minute
 // failureIn describes why an application has not settled.
 func failureIn(app api.App) i18n.Text {
 	if st, _ := app.Status(app.Barrier.Path); st.UpdateFailed() {
-		return i18n.Textf("the update of %s failed: %s", st.Path, st.Failure.Message)
+		return i18n.Textf("the update of %s failed: %s", st.Path, st.Failure.Reason())
 	}
 	return api.ErrStuck.Words()
 }
@@ -45,11 +45,11 @@ func relapse(app api.App) i18n.Text {
 			continue
 		}
 		if st.Crashes >= crashes {
-			return i18n.Textf("%s crashed %d times: %s", st.Path, st.Crashes, f.Message)
+			return i18n.Textf("%s crashed %d times: %s", st.Path, st.Crashes, f.Reason())
 		}
 		machine, _ := app.Status(model.Parent(st.Path))
 		if app.Graph != nil && app.Graph.Policy(st.Component).Image && f.Next.IsZero() && machine.Since.After(app.Rollout.Began) {
-			return i18n.Textf("%s crashed: %s", st.Path, f.Message)
+			return i18n.Textf("%s crashed: %s", st.Path, f.Reason())
 		}
 	}
 	return ""

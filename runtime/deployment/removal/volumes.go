@@ -64,7 +64,7 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 	case remove:
 		err = errors.Join(err, i18n.Errorf("find the volumes to remove: %w", unknown))
 	default: // the account may lack that right
-		kept.VolumesUnknown = unknown.Error()
+		kept.VolumesUnknown = i18n.FromError(unknown)
 	}
 	for _, v := range inClouds {
 		if remove && v.Deployment == s.Domain {

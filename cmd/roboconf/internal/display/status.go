@@ -116,12 +116,12 @@ func StartedCount(st api.Status) string {
 	case unknown < all:
 		return fmt.Sprintf("%d of %d started, %d %s", started, all, unknown, api.NotKnown)
 	}
-	return "the state is " + api.NotKnown
+	return "the state is " + api.NotKnown.String()
 }
 
 // writeHolds writes the alarms, and when the accepted rules that are held can run again.
 func writeHolds(w io.Writer, st api.Status, now time.Time) {
-	writeAlarms(w, appdir.SelectorOfStatus(st), st.Alarms)
+	writeAlarms(w, appdir.SelectorOfStatus(st), i18n.Strings(st.Alarms))
 	for _, r := range st.Rules {
 		switch {
 		case !r.Accepted && !r.Last.IsZero():
@@ -152,7 +152,7 @@ func statusRow(i api.Instance) []string {
 	if p := i.Progress; p != nil && i.Problem == "" && !i.Unknown {
 		details = strings.TrimSpace(details + " " + p.Activity.String() + " for " + api.Elapsed(time.Since(p.Since)))
 	} else if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" && i.Unreachable == nil {
-		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0]))
+		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0].String()))
 	}
 	state, since := i.Now()
 	if i.Unknown {
@@ -163,7 +163,7 @@ func statusRow(i api.Instance) []string {
 	if len(i.UsesUnreachable) > 0 {
 		details = strings.TrimSpace(details + " uses an unreachable " + strings.Join(i.UsesUnreachable, ", "))
 	}
-	return []string{i.Path, i.Component, cmp.Or(i.Condition, state), Ago(since), cmp.Or(details, "-")}
+	return []string{i.Path, i.Component, cmp.Or(i.Condition, state).String(), Ago(since), cmp.Or(details, "-")}
 }
 
 // addressDetails returns the address that a machine announces, and those at which users reach it.
@@ -188,18 +188,18 @@ func addressDetails(i api.Instance) string {
 // conditionDetails says why an instance has failed, drains or is outdated, and its part in a rollout.
 func conditionDetails(i api.Instance) string {
 	var parts []string
-	if NamesCause(i.Problem, i.Cause) {
+	if NamesCause(i.Problem.String(), i.Cause) {
 		i.Cause.Output = ""
 	}
 	switch {
 	case i.Problem == "" && i.Details == "" && i.Crashes > 1:
 		parts = append(parts, fmt.Sprintf("%d crashes", i.Crashes))
 	case i.Problem == "":
-		parts = append(parts, i.Details)
+		parts = append(parts, i.Details.String())
 	case i.Crashes > 1:
 		parts = append(parts, fmt.Sprintf("%s; %d crashes", i.Problem, i.Crashes), i.Cause.Output)
 	default:
-		parts = append(parts, i.Problem, i.Cause.Output)
+		parts = append(parts, i.Problem.String(), i.Cause.Output)
 	}
 	switch {
 	case i.Age != "" && i.Release.Number != 0:
@@ -295,13 +295,13 @@ func NotStarted(of appdir.Selector, i api.Instance) string {
 		text = i.Path + " has failed"
 	}
 	if i.Problem != "" {
-		text += ": " + i.Problem
+		text += ": " + i.Problem.String()
 	}
 	for _, why := range i.Waits {
-		text += "\n  " + why
+		text += "\n  " + why.String()
 	}
 	for _, command := range i.Advice {
-		text += "\n  → " + command
+		text += "\n  → " + command.String()
 	}
 	return text + "\n" + LastOutput(of, i.Path, i.Output)
 }

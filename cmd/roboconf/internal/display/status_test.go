@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -38,7 +39,7 @@ func TestStatusOfUnreachableInstances(t *testing.T) {
 // The status has the alarms, and says when a rule that is held can run.
 func TestStatusOfHeldRules(t *testing.T) {
 	soon := time.Now().Add(time.Hour)
-	st := api.Status{Name: "Shop", Alarms: []string{"nothing is repaired"}, Rules: []manager.RuleStatus{
+	st := api.Status{Name: "Shop", Alarms: i18n.PendingAll([]string{"nothing is repaired"}), Rules: []manager.RuleStatus{
 		{Name: "grow", Accepted: true, Hold: "its sleep period is 2h0m0s", Until: soon},
 		{Name: "heal", Accepted: true, Hold: "all rules are frozen"},
 		{Name: "late", Accepted: true, Hold: "its sleep period is 1s", Until: soon.Add(-2 * time.Hour)},

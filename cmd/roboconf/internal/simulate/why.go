@@ -111,9 +111,9 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 	}
 	state, since := e.Now()
 	return whyView{
-		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state,
-		Since: &since, Started: e.Started(), Reasons: e.Reasons, Advice: e.Advice,
-		Condition: e.Condition, Upgrade: e.Upgrade, Release: e.Release,
+		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state.String(),
+		Since: &since, Started: e.Started(), Reasons: i18n.Strings(e.Reasons), Advice: i18n.Strings(e.Advice),
+		Condition: e.Condition.String(), Upgrade: e.Upgrade, Release: e.Release,
 	}, true, nil
 }
 
@@ -240,7 +240,7 @@ func writeWhy(s cli.Streams, v whyView) error {
 	var b strings.Builder
 	b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, v.Path)+" ("+v.Component+")", parts))
 	switch {
-	case v.State == api.NotKnown:
+	case v.State == api.NotKnown.String():
 		fmt.Fprintf(&b, "In the deployment %s its state is not known.\n", v.Deployed)
 	case v.Deployed != "":
 		is := "is " + v.State

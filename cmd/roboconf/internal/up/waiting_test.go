@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -49,8 +50,8 @@ func TestOneReasonIsToldOnce(t *testing.T) {
 			f.Message = fmt.Sprintf("no image for %s (request 1234567%d-0000-0000-0000-00000000000%d)", path, try, n)
 			w.event(feed.Event{Path: path, What: feed.Changed, From: lifecycle.Deploying, To: to, Failure: f})
 			if to == lifecycle.NotDeployed {
-				st.Instances = append(st.Instances, api.Instance{Path: path, Machine: true, Problem: f.String()},
-					api.Instance{Path: path + "/app", Waits: []string{f.Message}})
+				st.Instances = append(st.Instances, api.Instance{Path: path, Machine: true, Problem: i18n.Pending(f.String())},
+					api.Instance{Path: path + "/app", Waits: i18n.PendingAll([]string{f.Message})})
 			}
 		}
 	}

@@ -324,13 +324,13 @@ func (w *writer) stuck(st api.Status) {
 	}
 	last := ""
 	for _, i := range rest {
-		if display.NamesCause(i.Problem, i.Cause) { // its line says all, so the output ends with it
+		if display.NamesCause(i.Problem.String(), i.Cause) { // its line says all, so the output ends with it
 			text += display.LastOutput(w.of, i.Path, i.Output)
 			i.Waits, i.Advice, i.Output = nil, nil, nil
 			last += display.NotStarted(w.of, i)
 			continue
 		}
-		i.Waits = briefly(i.Waits, list)
+		i.Waits = i18n.RawAll(briefly(i18n.Strings(i.Waits), list))
 		text += display.NotStarted(w.of, i)
 	}
 	_, _ = io.WriteString(w.s.Out, text+display.TroubleText(st, w.of, true)+last)
@@ -338,7 +338,7 @@ func (w *writer) stuck(st api.Status) {
 
 // failedMachines tells the failure that several machines share once. rest has neither them nor what is on them.
 func failedMachines(list []api.Instance) (text string, rest []api.Instance) {
-	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem, i.Path) }
+	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem.String(), i.Path) }
 	sharing := map[string][]string{}
 	for _, i := range list {
 		if i.Machine && i.Problem != "" {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -68,10 +69,10 @@ func TestUpTellsProbesOnce(t *testing.T) {
 func TestUpTellsReasonsOnce(t *testing.T) {
 	var out bytes.Buffer
 	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").stuck(api.Status{Instances: []api.Instance{
-		{Path: "/api", State: lifecycle.Unresolved, Waits: []string{
+		{Path: "/api", State: lifecycle.Unresolved, Waits: i18n.PendingAll([]string{
 			"/api waits for Db", "  /db could give Db, but it is stopped", "    /db is stopped: it starts on request",
 			"/api waits for Mail", "  no instance can give Mail",
-		}},
+		})},
 		{Path: "/db", State: lifecycle.DeployedStopped, Problem: "start: exit code 1"},
 		{Path: "/web", State: lifecycle.DeployedStarted},
 	}})
@@ -88,7 +89,7 @@ func TestUpEndsWithTheCause(t *testing.T) {
 		{
 			Path: "/api", State: lifecycle.DeployedStopped, Problem: "start: ended with KeyError (exit 1)",
 			Cause: lifecycle.Cause{Output: "KeyError"}, Output: []string{"KeyError", "bye"},
-			Waits: []string{"it has failed"},
+			Waits: i18n.PendingAll([]string{"it has failed"}),
 		},
 		{Path: "/front", State: lifecycle.Unresolved},
 	}})
