@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 	"strings"
 	"time"
@@ -70,7 +69,7 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 	h.cancel, h.running = nil, 0
 	h.mu.Unlock()
 	h.loop.Post(agent.Ended{
-		ID: r.ID, ExitCode: result.ExitCode, Error: i18n.Pending(result.Error), Took: time.Since(begun), Cause: result.Cause,
+		ID: r.ID, ExitCode: result.ExitCode, Error: result.Reason(), Took: time.Since(begun), Cause: result.Cause,
 		NeedsRestart: result.NeedsRestart,
 	})
 	h.services.Resume(r.View.Path)
@@ -106,10 +105,10 @@ func (h *effectHandler) kill(why error) {
 func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	p, served := h.c.find(r.View.Installer)
 	if !served {
-		return plugin.Result{Error: fmt.Sprintf("no plugin serves the installer %q", r.View.Installer)}
+		return plugin.Fail(i18n.Textf("no plugin serves the installer %q", r.View.Installer))
 	}
 	if err := h.keepTempDir(); err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	out := newOutputSender(r.ID, h.loop.Post)
 	defer out.end()
@@ -119,24 +118,24 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	if _, simulated := p.(*mock.Plugin); !simulated && !r.CopyOnly {
 		unused, err := h.fetchSecrets(ctx, r, out)
 		if err != nil {
-			return failure(err)
+			return plugin.ResultOf(err)
 		}
 		defer h.dropSecrets(r.View.Path, unused)
 	}
 	c := h.newCall(r)
 	c.Output = out.line
 	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	if err := h.shareFiles(c); err != nil {
-		return failure(fmt.Errorf("share the written files with %s: %w", r.View.Data[model.SurgeOf], err))
+		return plugin.ResultOf(i18n.Errorf("share the written files with %s: %w", r.View.Data[model.SurgeOf], err))
 	}
 	result := h.call(ctx, p, c, r)
 	if r.Op == lifecycle.Undeploy && !result.Failed() {
 		for _, place := range r.Remove {
 			dir := files.Dir(h.c.Dir, place.Installer, place.Path)
 			if err := errors.Join(files.Remove(dir), service.Remove(h.c.Dir, place.Path)); err != nil {
-				return failure(err)
+				return plugin.ResultOf(err)
 			}
 			h.dropSecrets(place.Path, h.secrets.kept.usedBy(place.Path))
 		}
@@ -161,13 +160,6 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 	return nil
 }
 
-func failure(err error) plugin.Result {
-	if err == nil {
-		return plugin.Result{}
-	}
-	return plugin.Result{Error: err.Error()}
-}
-
 // newCall returns the call for a recipe with the values of its secrets, without functions for its output.
 func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 	c, path := &h.c, r.View.Path
@@ -188,7 +180,7 @@ func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) error {
 	if r.Op == lifecycle.Initialize {
 		if err := p.Preflight(ctx); err != nil {
-			return fmt.Errorf("this machine cannot serve the installer %s: %w", r.View.Installer, err)
+			return i18n.Errorf("this machine cannot serve the installer %s: %w", r.View.Installer, err)
 		}
 	}
 	switch {
@@ -227,7 +219,7 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
 	c.Log, c.Warn = file.line, func(text string) { log.Warn(process.Mask(text, c.Secrets)) }
 	result := h.execute(ctx, p, c, r)
-	result.Error = process.Mask(result.Error, c.Secrets)
+	result = result.Because(process.MaskText(result.Reason(), c.Secrets))
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of a recipe", "error", err)
 	}
@@ -235,7 +227,7 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 		log.Warn("recipe failed", "exitCode", result.ExitCode, "error", result.Error)
 		result.Cause = explain(p, c, result, &file.last)
 		if result.Error == "" {
-			result.Error = fmt.Sprintf("exit code %d", result.ExitCode)
+			result = result.Because(i18n.Textf("exit code %d", result.ExitCode))
 		}
 	} else {
 		log.Debug("recipe succeeded")
@@ -247,16 +239,16 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
 	limit, err := h.limit(c.Dir, r)
 	if err != nil && (r.Op != lifecycle.Stop || !r.View.Policy.Service()) { // a service ends in any case
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	if r.Drained {
 		h.services.Drain(ctx, c)
 	}
 	// The cause names the whole limit: what is left of it when the plugin begins is shorter.
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timeout after %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("timeout after %v", limit))
 	defer cancel()
 	if r.Op == lifecycle.Initialize {
-		return failure(p.Initialize(ctx, c))
+		return plugin.ResultOf(p.Initialize(ctx, c))
 	}
 	return h.services.Run(ctx, p, c)
 }
@@ -275,9 +267,7 @@ func explain(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Out
 	}
 	found := output.Cause(cause.Folders{Recipe: c.Dir, Config: c.ConfigDir, Work: filepath.Join(c.Dir, "scripts")})
 	if found.File == "" && strings.EqualFold(c.View.Installer, script.Name) {
-		if found.File = script.File(c.Dir, c.Op); strings.HasPrefix(r.Error, "template ") {
-			found.Line = cause.TemplateLine(r.Error)
-		}
+		found.File, found.Line = script.File(c.Dir, c.Op), r.Cause.Line
 	}
 	return found
 }

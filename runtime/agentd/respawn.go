@@ -3,7 +3,6 @@ package agentd
 import (
 	"context"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -23,7 +22,7 @@ func (h *effectHandler) respawn(ctx context.Context, e agent.Respawn) {
 		defer close(ended)
 		if r := h.startAgain(ctx, e.View); r.Failed() {
 			h.loop.Post(agent.ServiceChanged{
-				Path: e.View.Path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: i18n.Pending(r.Error), Cause: r.Cause,
+				Path: e.View.Path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: r.Reason(), Cause: r.Cause,
 			})
 			return
 		}
@@ -37,7 +36,7 @@ func (h *effectHandler) startAgain(ctx context.Context, v agent.View) plugin.Res
 	p, served := h.c.find(v.Installer)
 	_, simulated := p.(*mock.Plugin)
 	if !served || !simulated && len(h.secrets.kept.missing(secretsOf(h.c.App, r))) > 0 {
-		return plugin.Result{Error: "it can only start after the running recipe"}
+		return plugin.Fail("it can only start after the running recipe")
 	}
 	c := h.newCall(r)
 	c.Group = "" // that file belongs to the running recipe

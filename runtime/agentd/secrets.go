@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -106,7 +107,7 @@ func (h *effectHandler) receiveSecrets(
 		return nil, nil, err
 	}
 	limit := cmp.Or(r.Timeout(), h.c.Timeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timeout after %v", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("timeout after %v", limit))
 	defer cancel()
 	given, err := h.askForSecrets(ctx, r, &message.SecretWant{Key: key.Public(), Secrets: ids}, out)
 	values, refused = map[message.SecretID]string{}, map[message.SecretID]string{}
@@ -114,7 +115,7 @@ func (h *effectHandler) receiveSecrets(
 		if s.Refused != "" {
 			refused[s.SecretID] = s.Refused
 		} else if values[s.SecretID], err = key.Open(s); err != nil {
-			return nil, nil, fmt.Errorf("get the secret %s: %w", s.Ref, err)
+			return nil, nil, i18n.Errorf("get the secret %s: %w", s.Ref, err)
 		}
 	}
 	return values, refused, err
@@ -149,7 +150,7 @@ func (h *effectHandler) askForSecrets(
 		case give := <-request.answer:
 			return give.Secrets, nil
 		case <-ctx.Done():
-			return nil, fmt.Errorf("wait for secrets from the manager: %s", plugin.Over(ctx, began))
+			return nil, i18n.Errorf("wait for secrets from the manager: %s", plugin.WhyOver(ctx, began))
 		case <-time.After(gap):
 		}
 		if missing == "" {

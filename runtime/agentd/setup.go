@@ -2,10 +2,10 @@ package agentd
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -47,7 +47,7 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 		log.Warn(text)
 		c.Print("warning: " + text)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, h.c.Timeout, fmt.Errorf("timeout after %v", h.c.Timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, h.c.Timeout, i18n.Errorf("timeout after %v", h.c.Timeout))
 	defer cancel()
 	var err error
 	if install { // first, because a new volume gets what the packages put into its folder
@@ -60,7 +60,7 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 			makeFolders(c, want.Folders)
 		}
 	}
-	result := failure(err)
+	result := plugin.ResultOf(err)
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of the set-up", "error", err)
 	}

@@ -88,7 +88,7 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 	for _, name := range names {
 		r := h.script(ctx, e.View, filepath.Join(dir, filepath.FromSlash(name)))
 		if r.Failed() && answer.Error == "" {
-			answer.ExitCode, answer.Error = r.ExitCode, i18n.Pending(name+": "+r.Error)
+			answer.ExitCode, answer.Error = r.ExitCode, i18n.Textf("%s: %s", name, r.Reason())
 		}
 	}
 	if ctx.Err() == nil { // otherwise the next process reports that they were interrupted
@@ -101,7 +101,7 @@ func (h *effectHandler) script(ctx context.Context, view agent.View, file string
 	ctx, cancel := context.WithTimeout(ctx, h.c.Timeout)
 	defer cancel()
 	if err := os.Chmod(file, 0o700); err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	log := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: view, op: lifecycle.Initialize}
 	r := process.Run(ctx, process.Command{

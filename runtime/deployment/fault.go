@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/deployment/faults"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -17,7 +18,8 @@ import (
 func (s *Running) newFaultInjector() (*faults.Injector, error) {
 	return faults.Open(faults.Options{
 		File: s.path("links.json"), Machines: s.machines,
-		Ours: s.brokers.Linked, StopBroker: s.brokers.Stop, StartBroker: s.brokers.Start, Tell: s.announce,
+		Ours: s.brokers.Linked, StopBroker: s.brokers.Stop, StartBroker: s.brokers.Start,
+		Tell: func(e feed.Event) { s.Feed().Publish(e) },
 	})
 }
 

@@ -152,6 +152,8 @@ type Line struct {
 	Words i18n.Text
 	// Failed is the path of the instance whose failure the line describes; "" for other lines.
 	Failed string
+	Path   string // of the instance that a reason is about; "" for advice
+	Depth  int    // of a reason, from 0
 }
 
 // Lines returns the answer as text: the reasons, indented below the reasons that they cause, then the advice.
@@ -165,7 +167,7 @@ func (a Answer) Lines() (texts []string) {
 // Outline returns the lines of Lines with what they are about.
 func (a Answer) Outline() (lines []Line) {
 	for _, r := range a.Reasons {
-		lines = r.lines(lines, "")
+		lines = r.lines(lines, 0)
 	}
 	for _, advice := range a.Advice {
 		lines = append(lines, newLine("→ ", advice))
@@ -173,14 +175,15 @@ func (a Answer) Outline() (lines []Line) {
 	return lines
 }
 
-func (r Reason) lines(lines []Line, indent string) []Line {
-	line := newLine(indent, r)
+func (r Reason) lines(lines []Line, depth int) []Line {
+	line := newLine(strings.Repeat("  ", depth), r)
+	line.Path, line.Depth = r.Path, depth
 	if r.Fail != nil {
 		line.Failed = r.Path
 	}
 	lines = append(lines, line)
 	for _, b := range r.Behind {
-		lines = b.lines(lines, indent+"  ")
+		lines = b.lines(lines, depth+1)
 	}
 	return lines
 }

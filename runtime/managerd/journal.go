@@ -285,7 +285,7 @@ func otherWords(op manager.Op) i18n.Text {
 	case manager.Reload:
 		return i18n.Textf("reload %s", op.Path)
 	case manager.Watch:
-		return i18n.Textf("wait at a gate: %s", op.Stage)
+		return i18n.Textf("wait at a gate: %s", op.StageWords())
 	case manager.PromoteRollout:
 		return "promote rollout"
 	case manager.PauseRollout:

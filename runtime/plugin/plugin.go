@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -97,7 +98,24 @@ type Result struct {
 	Cause lifecycle.Cause
 	// NeedsRestart is that of agent.Ended.
 	NeedsRestart bool
+	// Text is Error as a value that can be translated. It is optional, see Because.
+	Text i18n.Text
 }
+
+// Fail returns the result of an operation that has failed for a reason.
+func Fail(reason i18n.Text) Result { return Result{}.Because(reason) }
+
+// ResultOf returns the result for an error; a success for nil.
+func ResultOf(err error) Result { return Fail(i18n.FromError(err)) }
+
+// Because returns the result with the reason of its failure.
+func (r Result) Because(reason i18n.Text) Result {
+	r.Error, r.Text = i18n.Split(reason)
+	return r
+}
+
+// Reason returns why the operation failed.
+func (r Result) Reason() i18n.Text { return i18n.Merge(r.Error, r.Text) }
 
 // Failed reports whether the operation failed.
 func (r Result) Failed() bool { return r.ExitCode != 0 || r.Error != "" }
@@ -141,21 +159,24 @@ func (c *Call) Warning(text string) {
 	}
 }
 
-// Over describes why the end of a context ended an operation that started at began (PL-70, LC-132): "timeout after
+// Over returns WhyOver in English.
+func Over(ctx context.Context, began time.Time) string { return WhyOver(ctx, began).String() }
+
+// WhyOver describes why the end of a context ended an operation that started at began (PL-70, LC-132): "timeout after
 // 15m0s", "cancelled", "cancelled: why"; "" when the context has not ended.
-func Over(ctx context.Context, began time.Time) string {
+func WhyOver(ctx context.Context, began time.Time) i18n.Text {
 	switch cause := context.Cause(ctx); {
 	case ctx.Err() == nil:
 		return ""
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) && cause != nil && !errors.Is(cause, context.DeadlineExceeded):
-		return cause.Error()
+		return i18n.FromError(cause)
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		deadline, _ := ctx.Deadline() // exists, because it was exceeded
-		return "timeout after " + readable(deadline.Sub(began)).String()
+		return i18n.Textf("timeout after %s", readable(deadline.Sub(began)).String())
 	case cause != nil && !errors.Is(cause, context.Canceled):
-		return "cancelled: " + cause.Error()
+		return i18n.Textf("cancelled: %s", cause)
 	}
-	return "cancelled"
+	return "[[recipe]]cancelled"
 }
 
 // readable rounds a duration for messages.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -50,7 +51,7 @@ func (s *Injector) startBroker(ctx context.Context) error {
 	}
 	s.clear(ended, place{})
 	s.reunited()
-	s.o.Tell("the broker runs again")
+	s.o.Tell(feed.Event{What: feed.Said, Text: "the broker runs again"})
 	return nil
 }
 
@@ -68,7 +69,7 @@ func (s *Injector) startLater(away time.Duration) {
 			return
 		}
 		if err := s.startBroker(context.WithoutCancel(ctx)); err != nil {
-			s.o.Tell(i18n.Textf("the broker does not come back: %s", err))
+			s.o.Tell(feed.Event{What: feed.Said, Text: i18n.Textf("the broker does not come back: %s", err)})
 		}
 	})
 }

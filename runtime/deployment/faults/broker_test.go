@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/fault"
 )
 
@@ -33,7 +33,7 @@ func (h *host) saboteur() *Injector {
 	}
 	h.began, h.runs = time.Now(), true
 	s, _ := Open(Options{
-		StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), Tell: func(i18n.Text) {},
+		StopBroker: turn(false, "stop"), StartBroker: turn(true, "start"), Tell: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return nil, nil },
 	})
 	return s

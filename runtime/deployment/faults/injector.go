@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/proxy"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -30,8 +31,8 @@ type Options struct {
 	Machines func() ([]Machine, error)
 	// StopBroker ends the broker of the deployment, which keeps its data; an error says why it cannot. StartBroker starts it again.
 	StopBroker, StartBroker func(ctx context.Context) error
-	// Tell receives texts about faults that begin or end.
-	Tell func(i18n.Text)
+	// Tell receives events about faults that begin or end.
+	Tell func(feed.Event)
 }
 
 // Machine is an existing machine with its handler.
@@ -98,7 +99,7 @@ func (s *Injector) Do(ctx context.Context, app string, f fault.Fault) error {
 	if err := s.do(ctx, app, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
-	s.o.Tell(i18n.Textf("fault: %s", f.Fault()))
+	s.o.Tell(feed.OfFault(fault.Words(f)))
 	if err := s.restoreBroker(ctx, f); err != nil {
 		return i18n.Errorf("%s: %w", f.Fault(), err)
 	}
@@ -136,7 +137,8 @@ func (s *Injector) do(ctx context.Context, app string, f fault.Fault) error {
 	case fault.Fail:
 		return i18n.Errorf("recipes of real machines fail by themselves: the simulation alone can make them")
 	case fault.Duplicate:
-		return i18n.Errorf("a broker repeats only what was not confirmed: reset breaks a connection in the middle of that")
+		return i18n.Errorf("a broker repeats only what was not confirmed: " +
+			"reset breaks a connection in the middle of that")
 	}
 	return s.changeLinks(ctx, app, f)
 }

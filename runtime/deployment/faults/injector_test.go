@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -40,7 +40,7 @@ func TestFaultsOfWhatIsNotThere(t *testing.T) {
 	b := &box{phase: target.Stopped}
 	vm := Machine{Handler: b, Spec: target.Spec{ID: "1", Key: target.Key{App: app, Scope: "/vm", Gen: 1}}}
 	s, err := Open(Options{
-		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(i18n.Text) {}, Ours: func(string) bool { return true },
+		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(feed.Event) {}, Ours: func(string) bool { return true },
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
 	})
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -27,7 +27,7 @@ func (o old) Harm(_ context.Context, _ target.Spec, what target.FaultKind) error
 func TestAMachineIsSlowedDownWithoutItsEngine(t *testing.T) {
 	vm := Machine{Handler: old{harmed: make(chan target.FaultKind, 100)}, Spec: target.Spec{Key: target.Key{App: app, Scope: "/vm"}}}
 	s, err := Open(Options{
-		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(i18n.Text) {},
+		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
 	})
 	if err != nil {
@@ -55,7 +55,7 @@ func (plainHost) Describe() target.Description { return target.Description{Handl
 func TestSlowdownOfAHostIsRefused(t *testing.T) {
 	vm := Machine{Handler: plainHost{}, Spec: target.Spec{Key: target.Key{App: app, Scope: "/vm"}}}
 	s, err := Open(Options{
-		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(i18n.Text) {},
+		File: filepath.Join(t.TempDir(), "links.json"), Tell: func(feed.Event) {},
 		Machines: func() ([]Machine, error) { return []Machine{vm}, nil },
 	})
 	if err != nil {

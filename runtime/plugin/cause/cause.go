@@ -202,11 +202,3 @@ func sameLine(template, rendered []byte, line int) (found int) {
 	}
 	return found
 }
-
-// TemplateLine returns the line that an error of package mustache names; 0 for none.
-func TemplateLine(message string) int {
-	_, rest, _ := strings.Cut(message, "line ")
-	digits, _, _ := strings.Cut(rest, ":")
-	n, _ := strconv.Atoi(digits)
-	return n
-}

@@ -6,11 +6,11 @@ package external
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -46,11 +46,11 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		return plugin.Result{}
 	}
 	if err != nil {
-		return plugin.Result{Error: "open the recipe: " + err.Error()}
+		return plugin.Fail(i18n.Textf("open the recipe: %s", err))
 	}
 	defer root.Close()
 	if err := find(c); err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	return script.Execute(ctx, c, root, model.InstallerFile(c.View.Installer), ".", c.Op.String())
 }
@@ -61,12 +61,12 @@ func find(c *plugin.Call) error {
 	info, err := os.Lstat(filepath.Join(c.Dir, filepath.FromSlash(file)))
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the installer %s of %s is not built in, and the recipe has no file %s; "+
+		return i18n.Errorf("the installer %s of %s is not built in, and the recipe has no file %s; "+
 			"add that file to the application, or a package that has it", c.View.Installer, c.View.Component, file)
 	case err != nil:
-		return fmt.Errorf("find the installer: %w", err)
+		return i18n.Errorf("find the installer: %w", err)
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("%s of %s is not a regular file", file, c.View.Component)
+		return i18n.Errorf("%s of %s is not a regular file", file, c.View.Component)
 	}
 	return nil
 }

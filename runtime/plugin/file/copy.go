@@ -2,12 +2,12 @@ package file
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -18,10 +18,10 @@ func copyFile(from, to string) error {
 		return err
 	}
 	if !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is not a regular file", from)
+		return i18n.Errorf("%s is not a regular file", from)
 	}
 	if old, err := os.Stat(to); err == nil && old.IsDir() {
-		return fmt.Errorf("the target %s is a folder; add a file name", to)
+		return i18n.Errorf("the target %s is a folder; add a file name", to)
 	}
 	source, err := os.Open(from)
 	if err != nil {

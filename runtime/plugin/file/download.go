@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -16,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
@@ -31,7 +31,7 @@ type Download struct {
 func (h *executor) fetch(ctx context.Context, address, path string) error {
 	u, err := url.Parse(address)
 	if err != nil {
-		return fmt.Errorf("read the address: %w", err)
+		return i18n.Errorf("read the address: %w", err)
 	}
 	digest, err := digestOf(u.Fragment)
 	if err != nil {
@@ -39,7 +39,7 @@ func (h *executor) fetch(ctx context.Context, address, path string) error {
 	}
 	u.Fragment = ""
 	total := cmp.Or(h.download.Total, 10*time.Minute)
-	ctx, cancel := context.WithTimeoutCause(ctx, total, fmt.Errorf("timeout after %v", total))
+	ctx, cancel := context.WithTimeoutCause(ctx, total, i18n.Errorf("timeout after %v", total))
 	defer cancel()
 	from, err := h.open(ctx, u)
 	if err != nil {
@@ -56,9 +56,10 @@ func (h *executor) fetch(ctx context.Context, address, path string) error {
 		case err != nil:
 			return err
 		case n > limit:
-			return fmt.Errorf("the file has more than %d bytes", limit)
+			return i18n.Errorf("the file has more than %d bytes", limit)
 		case digest != "" && got != digest:
-			return fmt.Errorf("the SHA-256 digest is %s, not the one in the recipe; the file on the server has changed, or the address is wrong", got)
+			return i18n.Errorf("the SHA-256 digest is %s, not the one in the recipe; "+
+				"the file on the server has changed, or the address is wrong", got)
 		}
 		return nil
 	})
@@ -71,7 +72,7 @@ func digestOf(fragment string) (string, error) {
 		return "", nil
 	}
 	if b, err := hex.DecodeString(text); err != nil || len(b) != sha256.Size {
-		return "", fmt.Errorf("#%s is not a SHA-256 digest of 64 hexadecimal digits", fragment)
+		return "", i18n.Errorf("#%s is not a SHA-256 digest of 64 hexadecimal digits", fragment)
 	}
 	return strings.ToLower(text), nil
 }
@@ -81,12 +82,12 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 	switch strings.ToLower(u.Scheme) {
 	case "file":
 		if u.Host != "" && u.Host != "localhost" {
-			return nil, fmt.Errorf("file://%s names another machine", u.Host)
+			return nil, i18n.Errorf("file://%s names another machine", u.Host)
 		}
 		return os.Open(filepath.FromSlash(cmp.Or(u.Path, u.Opaque)))
 	case "http", "https":
 	default:
-		return nil, fmt.Errorf("%q is not an http, https or file address", u.Redacted())
+		return nil, i18n.Errorf("%q is not an http, https or file address", u.Redacted())
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
@@ -101,10 +102,10 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
-		return nil, fmt.Errorf("get %s: %w", u.Redacted(), err)
+		return nil, i18n.Errorf("get %s: %w", u.Redacted(), err)
 	}
 	if answer.StatusCode != http.StatusOK {
-		return nil, errors.Join(fmt.Errorf("%s answers %s", u.Redacted(), answer.Status), answer.Body.Close())
+		return nil, errors.Join(i18n.Errorf("%s answers %s", u.Redacted(), answer.Status), answer.Body.Close())
 	}
 	return answer.Body, nil
 }
@@ -112,10 +113,10 @@ func (h *executor) open(ctx context.Context, u *url.URL) (io.ReadCloser, error) 
 // redirect follows up to ten redirections, but none from https to http.
 func redirect(next *http.Request, before []*http.Request) error {
 	if len(before) >= 10 {
-		return errors.New("more than ten redirections")
+		return i18n.Errorf("more than ten redirections")
 	}
 	if before[0].URL.Scheme == "https" && next.URL.Scheme != "https" {
-		return fmt.Errorf("redirection to %s, which is not encrypted", next.URL.Redacted())
+		return i18n.Errorf("redirection to %s, which is not encrypted", next.URL.Redacted())
 	}
 	return nil
 }

@@ -6,12 +6,12 @@ package file
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 	"github.com/roboconf/workbench/runtime/plugin/settings"
@@ -47,7 +47,7 @@ func (Plugin) Initialize(context.Context, *plugin.Call) error { return nil }
 func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	entries, found, err := settings.Read(filepath.Join(c.Dir, instructions))
 	if err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	if !found {
 		c.Warning("the recipe has no " + instructions)
@@ -55,24 +55,24 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	}
 	list, err := read(entries, c.Op.String())
 	if err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	env, err := environ.Of(c, "")
 	if err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	began := time.Now()
 	hand := executor{dir: c.Dir, env: env, download: p.o.Download}
 	for _, i := range list {
 		if ctx.Err() != nil {
-			return plugin.Result{Error: plugin.Over(ctx, began)}
+			return plugin.Fail(plugin.WhyOver(ctx, began))
 		}
 		text, err := hand.do(ctx, i)
 		if ctx.Err() != nil && err != nil {
-			return plugin.Result{Error: plugin.Over(ctx, began)}
+			return plugin.Fail(plugin.WhyOver(ctx, began))
 		}
 		if err != nil {
-			return plugin.Result{Error: fmt.Sprintf("%s, line %d: %s: %v", instructions, i.line, i.key, err)}
+			return plugin.Fail(i18n.Textf("%s, line %d: %s: %v", instructions, i.line, i.key, err))
 		}
 		c.Print(text)
 	}
@@ -122,11 +122,11 @@ func (h *executor) expand(text string) (string, error) {
 		}
 		name, after, closed := strings.Cut(rest, "}")
 		if !closed {
-			return "", fmt.Errorf("${%s: the closing } is missing", rest)
+			return "", i18n.Errorf("${%s: the closing } is missing", rest)
 		}
 		value, told := h.env.Lookup(name)
 		if !told {
-			return "", fmt.Errorf("${%s}: the variable is not defined", name)
+			return "", i18n.Errorf("${%s}: the variable is not defined", name)
 		}
 		b.WriteString(value)
 		text = after
@@ -160,10 +160,10 @@ func (h *executor) path(name string) string {
 // of the instance.
 func (h *executor) remove(path string) error {
 	if rel, err := filepath.Rel(path, h.dir); err == nil && filepath.IsLocal(rel) {
-		return fmt.Errorf("%s is not deleted: the directory of the instance is in it", path)
+		return i18n.Errorf("%s is not deleted: the directory of the instance is in it", path)
 	}
 	if err := os.RemoveAll(path); err != nil {
-		return fmt.Errorf("delete: %w", err)
+		return i18n.Errorf("delete: %w", err)
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (h *executor) remove(path string) error {
 // move renames a file or a folder. If the target is on another disk, it copies, then deletes.
 func move(from, to string) error {
 	if info, err := os.Stat(to); err == nil && info.IsDir() {
-		return fmt.Errorf("the target %s is a folder; add a file name", to)
+		return i18n.Errorf("the target %s is a folder; add a file name", to)
 	}
 	err := os.Rename(from, to)
 	if err == nil || !isOtherDisk(err) {

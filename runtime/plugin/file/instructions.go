@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
@@ -28,7 +29,8 @@ func read(entries []settings.Entry, action string) (list []instruction, err erro
 	taken := map[string]int{} // line numbers by operation and position
 	for _, e := range entries {
 		reject := func(format string, args ...any) error {
-			return fmt.Errorf("%s, line %d: %s: "+format, append([]any{instructions, e.Line, e.Key}, args...)...)
+			return i18n.Errorf(i18n.Textf("%%s, line %%d: %%s: %s",
+				format), append([]any{instructions, e.Line, e.Key}, args...)...)
 		}
 		words := strings.Split(strings.ToLower(e.Key), ".")
 		if len(words) != 3 {

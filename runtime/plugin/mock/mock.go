@@ -19,6 +19,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
@@ -133,7 +134,7 @@ func (p *Plugin) Preflight(context.Context) error { return nil }
 // Initialize simulates the operation "initialize".
 func (p *Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 	if r := p.pretend(ctx, c, lifecycle.Initialize); r.Failed() {
-		return fmt.Errorf("simulate the initialization of %s: %s", c.View.Path, r.Error)
+		return i18n.Errorf("simulate the initialization of %s: %s", c.View.Path, r.Reason())
 	}
 	return nil
 }
@@ -160,7 +161,7 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 	}
 	fails := run <= rule.First || chance.Float64() < rule.Rate
 	if why := wait(ctx, lasts); why != "" {
-		return plugin.Result{Error: why}
+		return plugin.Fail(why)
 	}
 	if !fails {
 		return plugin.Result{}
@@ -170,7 +171,7 @@ func (p *Plugin) pretend(ctx context.Context, c *plugin.Call, op lifecycle.Opera
 		r.ExitCode = 1
 	}
 	if r.Error == "" {
-		r.Error = fmt.Sprintf("exit code %d", r.ExitCode)
+		r = r.Because(i18n.Textf("exit code %d", r.ExitCode))
 	}
 	return r
 }
@@ -203,7 +204,7 @@ func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *ran
 }
 
 // wait waits for a duration. It returns why it was interrupted, or "".
-func wait(ctx context.Context, d time.Duration) string {
+func wait(ctx context.Context, d time.Duration) i18n.Text {
 	began := time.Now()
 	if d > 0 {
 		t := time.NewTimer(d)
@@ -214,5 +215,5 @@ func wait(ctx context.Context, d time.Duration) string {
 		case <-ctx.Done():
 		}
 	}
-	return plugin.Over(ctx, began)
+	return plugin.WhyOver(ctx, began)
 }

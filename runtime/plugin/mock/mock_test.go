@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -76,7 +77,7 @@ func TestScript(t *testing.T) {
 			want            plugin.Result
 		}{
 			{"/vm/a", "Other", lifecycle.Start, time.Second, plugin.Result{}},
-			{"/vm/a", "Tomcat", lifecycle.Start, 3 * time.Second, plugin.Result{ExitCode: 7, Error: "exit code 7"}},
+			{"/vm/a", "Tomcat", lifecycle.Start, 3 * time.Second, plugin.Result{ExitCode: 7}.Because(i18n.Textf("exit code %d", 7))},
 			{"/vm/a", "Tomcat", lifecycle.Stop, 2 * time.Second, plugin.Result{}},
 			{"/vm/special", "Tomcat", lifecycle.Start, 0, plugin.Result{ExitCode: 1, Error: "no port"}},
 			{"/vm/special", "Tomcat", lifecycle.Start, 0, plugin.Result{ExitCode: 1, Error: "no port"}},

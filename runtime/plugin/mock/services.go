@@ -57,7 +57,7 @@ func (s *Services) Report(change agent.ServiceChanged) (ran bool) {
 // Kill kills a running service. It reports whether the service ran.
 func (s *Services) Kill(path string) bool {
 	return s.Report(agent.ServiceChanged{
-		Path: path, State: agent.ServiceExited, ExitCode: 137, Error: "killed by SIGKILL",
+		Path: path, State: agent.ServiceExited, ExitCode: 137, Error: i18n.Textf("killed by %s", "SIGKILL"),
 	})
 }
 
@@ -122,7 +122,7 @@ func (s supervisor) Run(ctx context.Context, p plugin.Plugin, c *plugin.Call) pl
 func begin(v agent.View) agent.ServiceChanged {
 	text, exits := strings.CutPrefix(v.Policy.Run, "exit ")
 	if code, err := strconv.Atoi(text); exits && err == nil {
-		return agent.ServiceChanged{Path: v.Path, State: agent.ServiceExited, ExitCode: code, Error: i18n.Pending(v.Policy.Run)}
+		return agent.ServiceChanged{Path: v.Path, State: agent.ServiceExited, ExitCode: code, Error: i18n.Raw(v.Policy.Run)}
 	}
 	return agent.ServiceChanged{Path: v.Path, State: agent.ServiceReady}
 }

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 const (
@@ -32,7 +32,7 @@ func await(ctx context.Context, names []string, patience time.Duration) (string,
 			}
 		}
 		if waited >= max(patience, otherNames) {
-			return "", fmt.Errorf("the machine has no device %s; see in its cloud that the volume is attached, "+
+			return "", i18n.Errorf("the machine has no device %s; see in its cloud that the volume is attached, "+
 				"then push again", strings.Join(names, " or "))
 		}
 		select {
@@ -53,7 +53,7 @@ func isBlank(exitCode int, output string) (bool, error) {
 		return true, nil
 	}
 	if exitCode != 0 {
-		return false, fmt.Errorf("what it holds is not known: blkid ends with exit code %d: %s", exitCode, output)
+		return false, i18n.Errorf("what it holds is not known: blkid ends with exit code %d: %s", exitCode, output)
 	}
 	found := map[string]string{}
 	for line := range strings.Lines(output) {
@@ -64,9 +64,9 @@ func isBlank(exitCode int, output string) (bool, error) {
 	case found["USAGE"] == "filesystem":
 		return false, nil
 	case found["PTTYPE"] != "":
-		return false, errors.New("it holds a partition table, not a file system")
+		return false, i18n.Errorf("it holds a partition table, not a file system")
 	}
-	return false, fmt.Errorf("it holds %s, not a file system", cmp.Or(found["TYPE"], "something unknown"))
+	return false, i18n.Errorf("it holds %s, not a file system", cmp.Or(found["TYPE"], "something unknown"))
 }
 
 // The first copy of the superblock of ext4 with blocks of 4 KiB, and two of its fields: s_magic and s_block_group_nr
@@ -83,18 +83,18 @@ func confirmBlank(device io.ReaderAt, size int64) error {
 	block := make([]byte, 1<<20)
 	for _, offset := range []int64{0, max(0, size-int64(len(block)))} { // signatures are at both ends
 		if _, err := device.ReadAt(block, offset); err != nil {
-			return fmt.Errorf("it cannot be read: %w", err)
+			return i18n.Errorf("it cannot be read: %w", err)
 		}
 	}
 	if size < backupSuperblock+int64(len(block)) {
 		return nil
 	}
 	if _, err := device.ReadAt(block, backupSuperblock); err != nil {
-		return fmt.Errorf("it cannot be read: %w", err)
+		return i18n.Errorf("it cannot be read: %w", err)
 	}
 	field := binary.LittleEndian.Uint16
 	if field(block[magicOffset:]) == ext4Magic && field(block[groupOffset:]) == 1 {
-		return errors.New("it holds a damaged file system; repair that with e2fsck, or remove the volume")
+		return i18n.Errorf("it holds a damaged file system; repair that with e2fsck, or remove the volume")
 	}
 	return nil
 }

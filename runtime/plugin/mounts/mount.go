@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // stagingDir holds a volume while it is filled. It is outside of the agent's folder, which is removed with all in it.
@@ -25,7 +27,7 @@ func Mount(ctx context.Context, volumes []Volume, patience time.Duration, progre
 			err = mount(ctx, v, volumes, patience, progress)
 		}
 		if err != nil {
-			return fmt.Errorf("mount the volume %s at %s: %w", v.Name, v.Folder, err)
+			return i18n.Errorf("mount the volume %s at %s: %w", v.Name, v.Folder, err)
 		}
 	}
 	return nil
@@ -35,7 +37,7 @@ func Mount(ctx context.Context, volumes []Volume, patience time.Duration, progre
 func checkFolder(v Volume, earlier []Volume) error {
 	for _, other := range earlier {
 		if other.Folder == v.Folder && other.Name != v.Name {
-			return fmt.Errorf("the volume %s has that folder too", other.Name)
+			return i18n.Errorf("the volume %s has that folder too", other.Name)
 		}
 	}
 	return nil
@@ -62,7 +64,7 @@ func mount(ctx context.Context, v Volume, all []Volume, patience time.Duration, 
 		if folder == resolve(stagingDir) {
 			err = run(ctx, "umount", stagingDir)
 		} else if !slices.ContainsFunc(all, own) {
-			err = fmt.Errorf("%s is in use at %s", device, folder)
+			err = i18n.Errorf("%s is in use at %s", device, folder)
 		}
 		if err != nil {
 			return err
@@ -112,7 +114,7 @@ func format(ctx context.Context, device string, progress func(string)) error {
 		err = confirmBlankFile(device)
 	}
 	if err != nil {
-		return fmt.Errorf("%s is left as it is, because %w", device, err)
+		return i18n.Errorf("%s is left as it is, because %w", device, err)
 	}
 	if !blank {
 		return nil
@@ -177,9 +179,9 @@ func command(ctx context.Context, program string, arguments ...string) *exec.Cmd
 func run(ctx context.Context, program string, arguments ...string) error {
 	output, err := command(ctx, program, arguments...).CombinedOutput()
 	if text := strings.Join(strings.Fields(string(output)), " "); err != nil && text != "" {
-		return fmt.Errorf("%s: %s", program, strings.TrimPrefix(text, program+": "))
+		return i18n.Errorf("%s: %s", program, strings.TrimPrefix(text, program+": "))
 	} else if err != nil {
-		return fmt.Errorf("%s: %w", program, err)
+		return i18n.Errorf("%s: %w", program, err)
 	}
 	return nil
 }

@@ -2,10 +2,11 @@
 package mounts
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Volume is a block device that holds a folder.
@@ -35,7 +36,7 @@ func Parse(text string) (volumes []Volume, err error) {
 		v := Volume{name, folder, strings.Fields(devices)}
 		if name == "" || strings.Contains(name, "/") || relative(folder) || len(v.Devices) == 0 ||
 			slices.ContainsFunc(v.Devices, relative) {
-			return nil, fmt.Errorf("has %q, which is not NAME:FOLDER:DEVICE", item)
+			return nil, i18n.Errorf("has %q, which is not NAME:FOLDER:DEVICE", item)
 		}
 		volumes = append(volumes, v)
 	}

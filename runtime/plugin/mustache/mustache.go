@@ -5,10 +5,10 @@
 package mustache
 
 import (
-	"errors"
-	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // The limits of a template, for instance of one that includes itself.
@@ -25,7 +25,7 @@ type Tree = map[string]any
 type Partial func(name string) (text string, err error)
 
 // ErrNoPartial is the error for a partial when Render was called with a nil Partial.
-var ErrNoPartial = errors.New("partials are not supported here")
+var ErrNoPartial = i18n.Errorf("partials are not supported here")
 
 // Render renders a template. An unknown name has an empty text. An error contains the line of a tag or section that
 // is not closed, a missing partial, or one that includes itself without end.
@@ -90,10 +90,10 @@ func (r *renderer) all(nodes []node) error {
 			return err
 		}
 		if r.steps++; r.steps > maxSteps {
-			return fmt.Errorf("line %d: more than %d steps", nodes[i].line, int(maxSteps))
+			return errorAt(nodes[i].line, "more than %d steps", int(maxSteps))
 		}
 		if r.out.Len() > maxOutput {
-			return fmt.Errorf("line %d: the result is larger than %d bytes", nodes[i].line, maxOutput)
+			return errorAt(nodes[i].line, "the result is larger than %d bytes", maxOutput)
 		}
 	}
 	return nil
@@ -120,7 +120,7 @@ func (r *renderer) one(n *node) error {
 		return r.include(n)
 	case block:
 		if err := r.Blocks[n.name](Section{n.argument, r, n}); err != nil {
-			return fmt.Errorf("line %d: %s: %w", n.line, n.name, err)
+			return errorAt(n.line, "%s: %w", n.name, err)
 		}
 	}
 	return nil
@@ -159,7 +159,7 @@ func (r *renderer) with(value any, nodes []node) error {
 
 func (r *renderer) include(n *node) error {
 	if r.depth++; r.depth > maxDepth {
-		return fmt.Errorf("line %d: the partial %s includes itself more than %d times", n.line, n.name, maxDepth)
+		return errorAt(n.line, "the partial %s includes itself more than %d times", n.name, maxDepth)
 	}
 	defer func() { r.depth-- }()
 	key := n.text + "\x00" + n.name
@@ -170,12 +170,12 @@ func (r *renderer) include(n *node) error {
 			nodes, err = r.parse(indent(text, n.text))
 		}
 		if err != nil {
-			return fmt.Errorf("line %d: partial %s: %w", n.line, n.name, err)
+			return errorAt(n.line, "partial %s: %w", n.name, err)
 		}
 		r.parsed[key] = nodes
 	}
 	if err := r.all(nodes); err != nil {
-		return fmt.Errorf("line %d: partial %s: %w", n.line, n.name, err)
+		return errorAt(n.line, "partial %s: %w", n.name, err)
 	}
 	return nil
 }

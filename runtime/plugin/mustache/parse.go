@@ -1,9 +1,9 @@
 package mustache
 
 import (
-	"errors"
-	"fmt"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // parser parses a template from left to right.
@@ -28,11 +28,11 @@ func (l Language) parse(text string) ([]node, error) {
 		}
 		start := p.at + n
 		if err := p.tag(start); err != nil {
-			return nil, fmt.Errorf("line %d: %w", p.lineAt(start), err)
+			return nil, errorAt(p.lineAt(start), "%w", err)
 		}
 	}
 	if top := p.stack[len(p.stack)-1]; len(p.stack) > 1 {
-		return nil, fmt.Errorf("line %d: the section %s is not closed", top.line, top.name)
+		return nil, errorAt(top.line, "the section %s is not closed", top.name)
 	}
 	return p.stack[0].inside, nil
 }
@@ -81,7 +81,7 @@ func (p *parser) tag(start int) error {
 		sign = 0
 	}
 	if n = strings.Index(p.text[inner:], shut); n < 0 {
-		return fmt.Errorf("the tag %s is not closed by %s", p.open, shut)
+		return i18n.Errorf("the tag %s is not closed by %s", p.open, shut)
 	}
 	name := strings.TrimSpace(p.text[inner : inner+n])
 	end := inner + n + len(shut)
@@ -95,7 +95,7 @@ func (p *parser) tag(start int) error {
 	}
 	p.at = after
 	if name == "" && sign != '!' {
-		return errors.New("a tag has no name")
+		return i18n.Errorf("a tag has no name")
 	}
 	if turns {
 		top := &p.stack[len(p.stack)-1]
@@ -141,7 +141,7 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 			k, name, argument = block, word, strings.TrimSpace(rest)
 		}
 		if len(p.stack) > maxDepth {
-			return fmt.Errorf("more than %d nested sections", maxDepth)
+			return i18n.Errorf("more than %d nested sections", maxDepth)
 		}
 		p.stack = append(p.stack, node{kind: k, name: name, argument: argument, line: line})
 	case '/':
@@ -159,7 +159,7 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 	case '=':
 		words := strings.Fields(name)
 		if len(words) != 2 || strings.Contains(name, "=") {
-			return errors.New("new delimiters must be two words without an equals sign")
+			return i18n.Errorf("new delimiters must be two words without an equals sign")
 		}
 		p.open, p.shut = words[0], words[1]
 	default:
@@ -170,7 +170,7 @@ func (p *parser) do(sign byte, name, blanks string, line int) error {
 
 func (p *parser) unexpected(name string) error {
 	if len(p.stack) == 1 {
-		return fmt.Errorf("the section %s is closed but not open", name)
+		return i18n.Errorf("the section %s is closed but not open", name)
 	}
-	return fmt.Errorf("the section %s is closed inside of the open section %s", name, p.stack[len(p.stack)-1].name)
+	return i18n.Errorf("the section %s is closed inside of the open section %s", name, p.stack[len(p.stack)-1].name)
 }

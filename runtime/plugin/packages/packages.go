@@ -6,7 +6,6 @@ import (
 	"context"
 	_ "embed"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
@@ -42,21 +42,21 @@ func (s System) Install(ctx context.Context, c *plugin.Call) plugin.Result {
 		c.Print("this host has no Debian packages; it must have the programs of: " + names)
 		return plugin.Result{}
 	case errors.Is(err, fs.ErrNotExist):
-		err = errors.New("this system has no apt; use Debian or Ubuntu, or install them in a deploy script instead")
+		err = i18n.Errorf("this system has no apt; use Debian or Ubuntu, or install them in a deploy script instead")
 	case err != nil:
 	case len(missing) == 0:
 		return plugin.Result{}
 	case s.Shared:
-		return plugin.Result{Error: "this host lacks packages, and nothing is installed on it for a machine; " +
-			"use containers, or run: sudo apt-get install " + names}
+		return plugin.Fail(i18n.Textf("this host lacks packages, and nothing is installed on it for a machine; "+
+			"use containers, or run: sudo apt-get install %s", names))
 	case os.Getuid() != 0 && s.Root == "":
-		err = errors.New("only root can do that; give its account sudo (embedded.sudo.password, if that asks for one), " +
-			"or run there: sudo apt-get install " + names)
+		err = i18n.Errorf(i18n.Textf("only root can do that; give its account sudo (embedded.sudo.password, "+
+			"if that asks for one), or run there: sudo apt-get install %s", names))
 	default:
 		err = s.install(ctx, c, missing)
 	}
 	if err != nil {
-		return plugin.Result{Error: fmt.Sprintf("install the packages %s: %v", names, err)}
+		return plugin.Fail(i18n.Textf("install the packages %s: %v", names, err))
 	}
 	return plugin.Result{}
 }
@@ -78,7 +78,7 @@ func (s System) InstallForMachine(ctx context.Context, c *plugin.Call, wanted []
 		err = s.install(ctx, c, missing)
 	}
 	if err != nil {
-		return fmt.Errorf("install the packages of the machine, %s: %w", names, err)
+		return i18n.Errorf("install the packages of the machine, %s: %w", names, err)
 	}
 	return nil
 }
@@ -92,7 +92,7 @@ func (s System) install(ctx context.Context, c *plugin.Call, names []string) (er
 	}
 	cmd.Args, cmd.RunAs = append([]string{"-c", installScript, "packages", s.Root}, names...), ""
 	if r := process.Run(ctx, cmd); r.Failed() {
-		return errors.New("apt-get: " + r.Error)
+		return i18n.Errorf("apt-get: %s", r.Reason())
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
@@ -394,4 +395,9 @@ func Mask(text string, secrets []string) string {
 		return replacer.Replace(text)
 	}
 	return text
+}
+
+// MaskText is Mask for a text that can be translated.
+func MaskText(text i18n.Text, secrets []string) i18n.Text {
+	return text.Mask(func(s string) string { return Mask(s, secrets) })
 }

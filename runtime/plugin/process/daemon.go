@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
@@ -26,10 +27,10 @@ type Daemon struct {
 }
 
 // Success is the result of a daemon that has ended with exit code 0.
-var Success = plugin.Result{Error: "exit 0"}
+var Success = plugin.Fail(i18n.Textf("exit %d", 0))
 
 // unknownStatus is the result of a daemon whose exit status another process has taken.
-var unknownStatus = plugin.Result{Error: "ended with an unknown status"}
+var unknownStatus = plugin.Fail("ended with an unknown status")
 
 // Watch returns the daemon with an ID. It may have ended. The caller must release it.
 func Watch(id ID) *Daemon {

@@ -5,7 +5,6 @@ package process
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -39,12 +39,12 @@ var catchIgnored = sync.OnceFunc(func() {
 // record has succeeded, so no crash leaves a daemon that is not recorded.
 func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) error) (*Daemon, error) {
 	if line := shebang(c.Path); strings.HasSuffix(line, "\r") {
-		return nil, errors.New("interpreter not found: " + crlf(c.Path, line))
+		return nil, i18n.Errorf(i18n.Textf("interpreter not found: %s", crlf(c.Path, line)))
 	}
 	catchIgnored()
 	closed, open, err := os.Pipe()
 	if err != nil {
-		return nil, fmt.Errorf("create a pipe: %w", err)
+		return nil, i18n.Errorf("create a pipe: %w", err)
 	}
 	defer closed.Close()
 	defer open.Close()
@@ -59,7 +59,7 @@ func Spawn(c Command, output *os.File, machine procmark.Mark, record func(ID) er
 	allowPort(cmd.SysProcAttr, c.Port)
 	if err := cmd.Start(); err != nil {
 		c.Path = shell
-		return nil, errors.New(c.explain(err))
+		return nil, i18n.Errorf(c.explain(err))
 	}
 	pid := cmd.Process.Pid
 	id := ID{PID: pid, Boot: boot.ID(), Mark: machine.Service(pid)}
@@ -114,9 +114,13 @@ func (id ID) reap() plugin.Result {
 
 func statusResult(status syscall.WaitStatus) plugin.Result {
 	if status.Signaled() {
-		return plugin.Result{ExitCode: 128 + int(status.Signal()), Error: "killed by " + signalName(status.Signal())}
+		return plugin.Result{ExitCode: 128 + int(status.Signal())}.Because(i18n.Textf("killed by %s",
+			signalName(status.Signal())))
 	}
-	return plugin.Result{ExitCode: status.ExitStatus(), Error: fmt.Sprintf("exit %d", status.ExitStatus())}
+	if status.ExitStatus() == 0 {
+		return Success
+	}
+	return plugin.Result{ExitCode: status.ExitStatus()}.Because(i18n.Textf("exit %d", status.ExitStatus()))
 }
 
 // terminate asks all processes to end, also stopped ones. It reports whether there were any.
@@ -150,7 +154,7 @@ func (id ID) signalAll(signals ...syscall.Signal) bool {
 func Signal(pid int, name string) error {
 	s, known := signalNamed(name)
 	if !known {
-		return fmt.Errorf("unknown signal %s", name)
+		return i18n.Errorf("unknown signal %s", name)
 	}
 	return syscall.Kill(pid, s)
 }

@@ -3,7 +3,6 @@ package process
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -13,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 )
@@ -71,13 +71,13 @@ func (d Direct) explain(err error) error {
 	}
 	switch {
 	case strings.HasSuffix(line, "\r"):
-		return errors.New("interpreter not found: " + crlf(d.Path, line))
+		return i18n.Errorf(i18n.Textf("interpreter not found: %s", crlf(d.Path, line)))
 	case errors.Is(err, syscall.ENOENT):
-		return fmt.Errorf("run %s: the image lacks its interpreter or its dynamic loader", d.Path)
+		return i18n.Errorf("run %s: the image lacks its interpreter or its dynamic loader", d.Path)
 	case errors.Is(err, syscall.ENOEXEC):
-		return fmt.Errorf("run %s: it is for another processor, or a script without #! in its first line", d.Path)
+		return i18n.Errorf("run %s: it is for another processor, or a script without #! in its first line", d.Path)
 	}
-	return fmt.Errorf("run %s: %w", d.Path, err)
+	return i18n.Errorf("run %s: %w", d.Path, err)
 }
 
 // Check runs the program to its end. The error has its exit code and the last line of its output.
@@ -99,11 +99,11 @@ func (d Direct) Check(ctx context.Context, timeout time.Duration) error {
 	case cmd.ProcessState.Success():
 		return nil
 	case ctx.Err() != nil:
-		return fmt.Errorf("no answer within %v", timeout)
+		return i18n.Errorf("no answer within %v", timeout)
 	case last == "":
-		return fmt.Errorf("exit %d", cmd.ProcessState.ExitCode())
+		return i18n.Errorf("exit %d", cmd.ProcessState.ExitCode())
 	default:
-		return fmt.Errorf("exit %d: %s", cmd.ProcessState.ExitCode(), last[strings.LastIndexByte(last, '\n')+1:])
+		return i18n.Errorf("exit %d: %s", cmd.ProcessState.ExitCode(), last[strings.LastIndexByte(last, '\n')+1:])
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/boot"
 )
 
@@ -145,7 +146,7 @@ func Reap(file string, grace time.Duration) (found bool, err error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("read the process group: %w", err)
+		return false, i18n.Errorf("read the process group: %w", err)
 	}
 	words := strings.Fields(string(text))
 	if len(words) == 3 && words[2] == boot.ID() {
@@ -154,7 +155,7 @@ func Reap(file string, grace time.Duration) (found bool, err error) {
 		}
 	}
 	if err := os.Remove(file); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return found, fmt.Errorf("delete the process group in %s: %w", filepath.Dir(file), err)
+		return found, i18n.Errorf("delete the process group in %s: %w", filepath.Dir(file), err)
 	}
 	return found, nil
 }

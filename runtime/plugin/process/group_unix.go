@@ -5,7 +5,6 @@ package process
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -13,6 +12,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // isolate starts a program in its own session, so in a new process group (PL-71) without a terminal. The program
@@ -31,19 +32,20 @@ func credential(runAs string) (*syscall.Credential, error) {
 	}
 	u, err := user.Lookup(runAs)
 	if err != nil {
-		return nil, fmt.Errorf("find the user %s: %w", runAs, err)
+		return nil, i18n.Errorf("find the user %s: %w", runAs, err)
 	}
 	if u.Uid == strconv.Itoa(os.Getuid()) {
 		return nil, nil
 	}
 	if os.Getuid() != 0 {
-		return nil, fmt.Errorf("run as %s: only root can change the user; start the agent as root or as %s", runAs, runAs)
+		return nil,
+			i18n.Errorf("run as %s: only root can change the user; start the agent as root or as %s", runAs, runAs)
 	}
 	uid, errUID := strconv.ParseUint(u.Uid, 10, 32)
 	gid, errGID := strconv.ParseUint(u.Gid, 10, 32)
 	groups, errGroups := u.GroupIds()
 	if err := errors.Join(errUID, errGID, errGroups); err != nil {
-		return nil, fmt.Errorf("read the ids of %s: %w", runAs, err)
+		return nil, i18n.Errorf("read the ids of %s: %w", runAs, err)
 	}
 	cred := &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
 	for _, g := range groups {
@@ -62,7 +64,7 @@ func Own(path, runAs string) error {
 		return err
 	}
 	if err := chownAll(path, int(cred.Uid), int(cred.Gid)); err != nil {
-		return fmt.Errorf("change the owner of %s to %s: %w", path, runAs, err)
+		return i18n.Errorf("change the owner of %s to %s: %w", path, runAs, err)
 	}
 	return nil
 }

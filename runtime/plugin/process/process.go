@@ -7,11 +7,11 @@ package process
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"os/exec"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
@@ -59,11 +59,11 @@ func Of(c *plugin.Call) Command {
 func Run(ctx context.Context, c Command) plugin.Result {
 	begun := time.Now()
 	if ctx.Err() != nil {
-		return plugin.Result{Error: plugin.Over(ctx, begun)}
+		return plugin.Fail(plugin.WhyOver(ctx, begun))
 	}
 	r, err := start(ctx, c)
 	if err != nil {
-		return plugin.Result{Error: c.explain(err)}
+		return plugin.Fail(c.explain(err))
 	}
 	var ended bool
 	select {
@@ -77,11 +77,11 @@ func Run(ctx context.Context, c Command) plugin.Result {
 	}
 	r.forget()
 	if ended {
-		text := plugin.Over(ctx, begun)
+		text := plugin.WhyOver(ctx, begun)
 		if errors.Is(err, errStays) {
-			text += "; " + err.Error()
+			text = i18n.Textf("%s; %w", text, err)
 		}
-		return plugin.Result{Error: text}
+		return plugin.Fail(text)
 	}
 	return c.result(err)
 }
@@ -117,11 +117,11 @@ func start(ctx context.Context, c Command) (*running, error) {
 	}
 	out, outEnd, err := os.Pipe()
 	if err != nil {
-		return nil, fmt.Errorf("create a pipe: %w", err)
+		return nil, i18n.Errorf("create a pipe: %w", err)
 	}
 	errs, errsEnd, err := os.Pipe()
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("create a pipe: %w", err), out.Close(), outEnd.Close())
+		return nil, errors.Join(i18n.Errorf("create a pipe: %w", err), out.Close(), outEnd.Close())
 	}
 	cmd.Stdout, cmd.Stderr = outEnd, errsEnd
 	cmd, err = launch(ctx, cmd)
@@ -154,7 +154,8 @@ func launch(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
 }
 
 // errStays means that a process of the group could not be killed.
-var errStays = errors.New("a process of the recipe cannot be killed, because it waits in the kernel, for instance for a disk or a network drive")
+var errStays = i18n.Errorf("a process of the recipe cannot be killed, because it waits in the kernel, " +
+	"for instance for a disk or a network drive")
 
 // end terminates the group, kills the remaining processes after the grace period, and waits. It returns the result of
 // the program.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
@@ -23,47 +23,52 @@ func (c *Command) result(err error) plugin.Result {
 	}
 	var exit *exec.ExitError
 	if !errors.As(err, &exit) {
-		return plugin.Result{Error: fmt.Sprintf("wait for %s: %v", c.Path, err)}
+		return plugin.Fail(i18n.Textf("wait for %s: %v", c.Path, err))
 	}
 	if name, number, killed := bySignal(exit.ProcessState); killed {
-		return plugin.Result{ExitCode: 128 + number, Error: "killed by " + name}
+		return plugin.Result{ExitCode: 128 + number}.Because(i18n.Textf("killed by %s", name))
 	}
 	code := exit.ExitCode()
-	text := fmt.Sprintf("exit code %d", code)
+	text := i18n.Textf("exit code %d", code)
 	// With CRLF, "#!/usr/bin/env bash" starts env, which then searches a program whose name ends with CR.
 	if line := shebang(c.Path); (code == 126 || code == 127) && strings.HasSuffix(line, "\r") {
-		text += ": " + crlf(c.Path, line)
+		text = i18n.Textf("%s: %s", text, crlf(c.Path, line))
 	}
-	return plugin.Result{ExitCode: code, Error: text}
+	return plugin.Result{ExitCode: code}.Because(text)
 }
 
 // explain returns why a program could not be started, and how to fix it (PL-34).
-func (c *Command) explain(err error) string {
+func (c *Command) explain(err error) i18n.Text {
 	name := filepath.Base(c.Path)
 	line := shebang(c.Path)
 	switch {
 	case strings.HasSuffix(line, "\r") && errors.Is(err, fs.ErrNotExist):
-		return "interpreter not found: " + crlf(c.Path, line)
+		return i18n.Textf("interpreter not found: %s", crlf(c.Path, line))
 	case missing(c.Dir):
-		return fmt.Sprintf("start %s: the working directory %s does not exist", name, c.Dir)
+		return i18n.Textf("start %s: the working directory %s does not exist", name, c.Dir)
 	case errors.Is(err, fs.ErrNotExist) && line != "":
-		return fmt.Sprintf("interpreter not found: %s, from the first line of %s, is not installed on this machine; install it or use another one", interpreter(line), name)
+		return i18n.Textf("interpreter not found: %s, from the first line of %s, is not installed on this machine; "+
+			"install it or use another one", interpreter(line), name)
 	case errors.Is(err, fs.ErrNotExist) && missing(c.Path):
-		return fmt.Sprintf("start %s: the file does not exist", c.Path)
+		return i18n.Textf("start %s: the file does not exist", c.Path)
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Sprintf("start %s: its program loader is not installed on this machine, because it was built for another system", name)
+		return i18n.Textf("start %s: its program loader is not installed on this machine, "+
+			"because it was built for another system", name)
 	case isNoProgram(err):
-		return fmt.Sprintf("start %s: it is not a program for this machine, and its first line names no interpreter; begin it with a line such as #!/bin/bash", name)
+		return i18n.Textf("start %s: it is not a program for this machine, and its first line names no interpreter; "+
+			"begin it with a line such as #!/bin/bash", name)
 	case errors.Is(err, fs.ErrPermission):
-		return fmt.Sprintf("start %s: permission denied; the file or its interpreter is not executable, its disk is mounted with noexec, or the user may not read it", name)
+		return i18n.Textf("start %s: permission denied; the file or its interpreter is not executable, "+
+			"its disk is mounted with noexec, or the user may not read it", name)
 	case isTooBig(err):
-		return fmt.Sprintf("start %s: arguments and environment exceed the limit of the system", name)
+		return i18n.Textf("start %s: arguments and environment exceed the limit of the system", name)
 	}
-	return fmt.Sprintf("start %s: %v", name, err)
+	return i18n.Textf("start %s: %v", name, err)
 }
 
-func crlf(path, line string) string {
-	return fmt.Sprintf("the first line of %s ends with CRLF, so the system looks for %q; save the file with LF line ends", filepath.Base(path), interpreter(line))
+func crlf(path, line string) i18n.Text {
+	return i18n.Textf("the first line of %s ends with CRLF, so the system looks for %q; "+
+		"save the file with LF line ends", filepath.Base(path), interpreter(line))
 }
 
 // shebang returns the first line of a script without "#!" and line feed; "" when there is none.

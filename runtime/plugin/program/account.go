@@ -2,11 +2,12 @@ package program
 
 import (
 	"cmp"
-	"fmt"
 	"io/fs"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Account is the user of a program.
@@ -29,7 +30,7 @@ func LookUp(root fs.FS, name string) (Account, error) {
 	} else if uid, is := number(user); is {
 		a.UID = uid
 	} else {
-		return a, fmt.Errorf("the image has no user %s", user)
+		return a, i18n.Errorf("the image has no user %s", user)
 	}
 	groups := table(root, "etc/group", 4)
 	if group != "" {
@@ -39,7 +40,7 @@ func LookUp(root fs.FS, name string) (Account, error) {
 		}
 		gid, is := number(id)
 		if !is {
-			return a, fmt.Errorf("the image has no group %s", group)
+			return a, i18n.Errorf("the image has no group %s", group)
 		}
 		a.GID, groups = gid, nil
 	}

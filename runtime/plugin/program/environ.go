@@ -1,13 +1,14 @@
 package program
 
 import (
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // defaultPath is what an engine sets if an image has no PATH (moby, oci/defaults.go).
@@ -82,5 +83,5 @@ func LookPath(name, dir string, env []string) (string, error) {
 			problem = file + " is not an executable file"
 		}
 	}
-	return "", fmt.Errorf("run %s: %s", name, problem)
+	return "", i18n.Errorf("run %s: %s", name, problem)
 }

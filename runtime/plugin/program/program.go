@@ -9,6 +9,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // VariablePrefix begins the name of Variable.
@@ -82,7 +84,7 @@ func Encode(p Program) (string, error) {
 		return "", err
 	}
 	if size := base64.StdEncoding.EncodedLen(len(text)); size > MaxEncoded {
-		return "", fmt.Errorf("its variables and files take %d KiB, and the limit is %d; mount large files instead",
+		return "", i18n.Errorf("its variables and files take %d KiB, and the limit is %d; mount large files instead",
 			size>>10, MaxEncoded>>10)
 	}
 	return base64.StdEncoding.EncodeToString(text), nil
@@ -95,7 +97,7 @@ func Decode(value string) (p Program, err error) {
 		err = json.Unmarshal(text, &p)
 	}
 	if err != nil {
-		return Program{}, fmt.Errorf("read the description of the program: %w", err)
+		return Program{}, i18n.Errorf("read the description of the program: %w", err)
 	}
 	return p, nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -38,7 +39,8 @@ func Code(class string, c *plugin.Call) (code string, warnings []string, err err
 	}
 	code = "class{" + Quote(class) + ": " + strings.Join(p.list, ", ") + "}"
 	if strings.IndexByte(code, 0) >= 0 {
-		return "", nil, fmt.Errorf("apply the class %s: an exported or imported value contains a zero byte, which is not allowed in a command line", class)
+		return "", nil, i18n.Errorf("apply the class %s: an exported or imported value contains a zero byte, "+
+			"which is not allowed in a command line", class)
 	}
 	return code, p.warnings, nil
 }

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -55,10 +56,11 @@ func (p Plugin) program() (string, error) {
 			return filepath.Abs(path)
 		}
 		if name == p.o.Program {
-			return "", fmt.Errorf("puppet not found: %w", err)
+			return "", i18n.Errorf("puppet not found: %w", err)
 		}
 	}
-	return "", fmt.Errorf("puppet not found: it is neither in PATH nor %s; install it on this machine (Debian: puppet-agent)", usual)
+	return "", i18n.Errorf("puppet not found: it is neither in PATH nor %s; install it on this machine (Debian: "+
+		"puppet-agent)", usual)
 }
 
 // Preflight returns an error if puppet is not installed, before an instance is deployed (PL-55).
@@ -89,10 +91,11 @@ func (p Plugin) Initialize(ctx context.Context, c *plugin.Call) error {
 			args = append(args, "--version", m.Value)
 		}
 		if strings.HasPrefix(m.Key, "-") {
-			return fmt.Errorf("install the Puppet module of modules.properties, line %d: %q is not a module name", m.Line, m.Key)
+			return i18n.Errorf("install the Puppet module of modules.properties, line %d: %q is not a module name",
+				m.Line, m.Key)
 		}
 		if r := p.run(ctx, c, append(args, m.Key, "--target-dir", c.Dir)); r.Failed() {
-			return fmt.Errorf("install the Puppet module %s %s: %s", m.Key, m.Value, r.Error)
+			return i18n.Errorf("install the Puppet module %s %s: %s", m.Key, m.Value, r.Reason())
 		}
 	}
 	return nil
@@ -120,7 +123,7 @@ func installed(dir, name, version string) bool {
 func module(dir string) (name string, all []string, err error) {
 	entries, err := os.ReadDir(dir) // sorted
 	if err != nil {
-		return "", nil, fmt.Errorf("find the Puppet module: %w", err)
+		return "", nil, i18n.Errorf("find the Puppet module: %w", err)
 	}
 	for _, e := range entries {
 		if n := e.Name(); e.IsDir() && len(n) >= len(modulePrefix) && strings.EqualFold(n[:len(modulePrefix)], modulePrefix) {
@@ -128,7 +131,7 @@ func module(dir string) (name string, all []string, err error) {
 		}
 	}
 	if len(all) == 0 {
-		return "", nil, fmt.Errorf("the recipe has no Puppet module: none of its folders begins with %s", modulePrefix)
+		return "", nil, i18n.Errorf("the recipe has no Puppet module: none of its folders begins with %s", modulePrefix)
 	}
 	return all[0], all, nil
 }
@@ -141,7 +144,7 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	}
 	name, all, err := module(c.Dir)
 	if err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	if len(all) > 1 {
 		c.Warning(fmt.Sprintf("several modules have the prefix: %s; only %s is applied", strings.Join(all, ", "), name))
@@ -153,7 +156,7 @@ func (p Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	}
 	code, warnings, err := Code(class, c)
 	if err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	for _, w := range warnings {
 		c.Warning(w)
@@ -178,7 +181,7 @@ func manifest(dir, module string, op lifecycle.Operation) (class string, found b
 func (p Plugin) run(ctx context.Context, c *plugin.Call, args []string) plugin.Result {
 	path, err := p.program()
 	if err != nil {
-		return plugin.Result{Error: err.Error()}
+		return plugin.ResultOf(err)
 	}
 	cmd := process.Of(c)
 	cmd.Path, cmd.Args = path, args
@@ -187,9 +190,6 @@ func (p Plugin) run(ctx context.Context, c *plugin.Call, args []string) plugin.R
 
 // judge interprets the exit codes of --detailed-exitcodes (PL-54).
 func (p Plugin) judge(c *plugin.Call, r plugin.Result) plugin.Result {
-	if !strings.HasPrefix(r.Error, "exit code ") {
-		return r
-	}
 	switch r.ExitCode {
 	case 2: // changes were made
 		return plugin.Result{}
@@ -198,11 +198,11 @@ func (p Plugin) judge(c *plugin.Call, r plugin.Result) plugin.Result {
 			c.Warning("Puppet made changes, but some resources failed (exit code 6)")
 			return plugin.Result{}
 		}
-		r.Error = "exit code 6: changes were made, but some resources failed"
+		r = r.Because("exit code 6: changes were made, but some resources failed")
 	case 4:
-		r.Error = "exit code 4: some resources failed"
+		r = r.Because("exit code 4: some resources failed")
 	case 1:
-		r.Error = "exit code 1: the manifest could not be applied"
+		r = r.Because("exit code 1: the manifest could not be applied")
 	}
 	return r
 }

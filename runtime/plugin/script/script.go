@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
@@ -47,7 +48,7 @@ func (Plugin) Preflight(context.Context) error { return nil }
 func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 	root, err := os.OpenRoot(c.Dir)
 	if err != nil {
-		return fmt.Errorf("open the recipe of %s: %w", c.View.Path, err)
+		return i18n.Errorf("open the recipe of %s: %w", c.View.Path, err)
 	}
 	defer root.Close()
 	err = fs.WalkDir(root.FS(), scripts, func(name string, d fs.DirEntry, err error) error {
@@ -57,7 +58,7 @@ func (Plugin) Initialize(_ context.Context, c *plugin.Call) error {
 		return executable(root, name)
 	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("make the scripts of %s executable: %w", c.View.Path, err)
+		return i18n.Errorf("make the scripts of %s executable: %w", c.View.Path, err)
 	}
 	return process.Own(c.Dir, c.RunAs)
 }
@@ -83,13 +84,13 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 			c.Warning("the instance has no files, so no script runs for " + c.Op.String())
 			return plugin.Result{}
 		}
-		return failure(fmt.Errorf("open the recipe: %w", err))
+		return plugin.ResultOf(i18n.Errorf("open the recipe: %w", err))
 	}
 	defer root.Close()
 	action := c.Op.String()
 	file, rivals, err := choose(root.FS(), action)
 	if err != nil {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	if len(rivals) > 1 {
 		c.Warning(fmt.Sprintf("several scripts exist for %s: %s; only %s runs", action, strings.Join(rivals, ", "), file))
@@ -103,7 +104,9 @@ func (Plugin) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 	}
 	made, err := generate(c, root, file)
 	if err != nil {
-		return failure(fmt.Errorf("template %s: %w", file, err))
+		r := plugin.Fail(i18n.Textf("template %s: %w", file, err))
+		r.Cause.Line = mustache.Line(err)
+		return r
 	}
 	r := Execute(ctx, c, root, made, scripts)
 	if !r.Failed() {
@@ -117,8 +120,6 @@ func File(dir string, op lifecycle.Operation) string {
 	file, _, _ := choose(os.DirFS(dir), op.String()) // Run reports errors
 	return file
 }
-
-func failure(err error) plugin.Result { return plugin.Result{Error: err.Error()} }
 
 // choose returns the file for an operation, and all files that match it (PL-30).
 func choose(recipe fs.FS, action string) (file string, rivals []string, err error) {
@@ -158,7 +159,7 @@ func choose(recipe fs.FS, action string) (file string, rivals []string, err erro
 func names(recipe fs.FS, folder string) (list []string, err error) {
 	entries, err := fs.ReadDir(recipe, folder)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("find a script: %w", err)
+		return nil, i18n.Errorf("find a script: %w", err)
 	}
 	for _, e := range entries { // ReadDir sorts
 		if e.Type().IsRegular() {
@@ -210,7 +211,7 @@ func Partial(folder *os.Root, name string) (string, error) {
 	for _, ending := range [...]string{"", ".template", ".mustache"} {
 		info, err := folder.Lstat(name + ending)
 		if err == nil && !info.Mode().IsRegular() {
-			return "", errors.New("it is not a regular file")
+			return "", i18n.Errorf("it is not a regular file")
 		}
 		var text []byte
 		if err == nil {
@@ -229,19 +230,19 @@ func Partial(folder *os.Root, name string) (string, error) {
 // Execute runs a file of the recipe in one of its folders, with the environment of a script (PL-31 to PL-35).
 func Execute(ctx context.Context, c *plugin.Call, root *os.Root, file, dir string, args ...string) plugin.Result {
 	if err := executable(root, file); err != nil {
-		return failure(fmt.Errorf("make %s executable: %w", file, err))
+		return plugin.ResultOf(i18n.Errorf("make %s executable: %w", file, err))
 	}
 	told, remove, err := environ.Write(c)
 	if err != nil {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	defer remove()
 	if err := process.Own(told, c.RunAs); err != nil {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	env, err := environ.Of(c, told)
 	if err != nil {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	for _, w := range env.Warnings {
 		c.Warning(w)

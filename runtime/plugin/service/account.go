@@ -3,13 +3,13 @@ package service
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -21,17 +21,17 @@ import (
 func (s *Supervisor) prepare(ctx context.Context, c *plugin.Call) plugin.Result {
 	if name := c.View.Policy.User; name != "" {
 		if err := s.makeAccount(ctx, c, name); err != nil {
-			return at(failure(fmt.Errorf("user %s: %w", name, err)), c, "user")
+			return at(plugin.ResultOf(i18n.Errorf("user %s: %w", name, err)), c, "user")
 		}
 	}
 	if err := s.makeFolders(c); err != nil {
-		return failure(fmt.Errorf("create the folders of the instance: %w", err))
+		return plugin.ResultOf(i18n.Errorf("create the folders of the instance: %w", err))
 	}
 	if p := c.View.Policy; !p.Service() && !p.Image && p.User == "" {
 		return plugin.Result{}
 	}
 	if err := s.share(c); err != nil {
-		return at(failure(err), c, "user")
+		return at(plugin.ResultOf(err), c, "user")
 	}
 	return plugin.Result{}
 }
@@ -46,14 +46,14 @@ func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name strin
 	case !unknown:
 		return err
 	case s.o.SharedHost:
-		return errors.New("this host has no such account, and none is created on it for a machine; " +
-			"use containers, or run: sudo useradd --system " + name)
+		return i18n.Errorf(i18n.Textf("this host has no such account, and none is created on it for a machine; "+
+			"use containers, or run: sudo useradd --system %s", name))
 	case os.Getuid() != 0:
-		return errors.New("the account is missing, and only root can create it; start the agent as root")
+		return i18n.Errorf("the account is missing, and only root can create it; start the agent as root")
 	}
 	cmd := process.Of(c)
 	if cmd.Path, err = exec.LookPath("useradd"); err != nil {
-		return errors.New("the account is missing, and so is useradd; install the package passwd")
+		return i18n.Errorf("the account is missing, and so is useradd; install the package passwd")
 	}
 	group := []string{"--user-group"}
 	if _, err := user.LookupGroup(name); err == nil {
@@ -63,7 +63,7 @@ func (s *Supervisor) makeAccount(ctx context.Context, c *plugin.Call, name strin
 	cmd.Args = append(group, "--system", "--no-create-home", "--home-dir", "/nonexistent",
 		"--shell", "/usr/sbin/nologin", "--", name)
 	if r := process.Run(ctx, cmd); r.Failed() {
-		return errors.New("useradd: " + r.Error)
+		return i18n.Errorf("useradd: %s", r.Reason())
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func reachable(path, name string, uid int) error {
 	path, err := filepath.EvalSymlinks(path)
 	for ; err == nil && path != filepath.Dir(path); path = filepath.Dir(path) {
 		if info, err := os.Stat(path); err == nil && info.Mode()&0o011 == 0 && !ownedBy(path, uid) {
-			return fmt.Errorf("user %s cannot reach the files of the instance, because %s is private; "+
+			return i18n.Errorf("user %s cannot reach the files of the instance, because %s is private; "+
 				"use containers, or run: chmod go+x %[2]s", name, path)
 		}
 	}

@@ -86,7 +86,7 @@ func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
 	}
 	want, err := s.command(c)
 	sum := sha256.New()
-	r := failure(err)
+	r := plugin.ResultOf(err)
 	if err == nil {
 		r = render(want, sum)
 	}
@@ -107,7 +107,7 @@ func (s *Supervisor) configure(c *plugin.Call) (command, plugin.Result) {
 	}
 	fmt.Fprintf(sum, "%q", env.Vars)
 	want.digest = hex.EncodeToString(sum.Sum(nil))
-	return want, failure(want.writeContext())
+	return want, plugin.ResultOf(want.writeContext())
 }
 
 // writeContext writes the file of ROBOCONF_CONTEXT_FILE, which stays while the service runs.

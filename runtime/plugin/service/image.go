@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"io/fs"
 	"net"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
@@ -29,7 +29,7 @@ type image struct {
 }
 
 // errNoImage is the failure of a component whose machine was not made from its image.
-var errNoImage = errors.New("its machine does not run its image; add the instance to the files, and apply them")
+var errNoImage = i18n.Errorf("its machine does not run its image; add the instance to the files, and apply them")
 
 // imageOf completes the command of a component that is an image. instance has the variables of a script.
 func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
@@ -72,7 +72,7 @@ func (s *Supervisor) forward(ports map[uint16]string) error {
 	for port, to := range ports {
 		s.local[port] = cmp.Or(s.local[port], &relay.Relay{})
 		if err := s.local[port].Forward(port, to); err != nil {
-			return fmt.Errorf("relay localhost:%d to %s: %w", port, to, err)
+			return i18n.Errorf("relay localhost:%d to %s: %w", port, to, err)
 		}
 	}
 	return nil
@@ -91,7 +91,7 @@ func addedGroups(ids []int) (groups []uint32) {
 // command returns a program that runs like that of the image.
 func (i *image) command(args []string) (d process.Direct, err error) {
 	if len(args) == 0 {
-		return d, errors.New("the image has no command; write one into the recipe, with the key command")
+		return d, i18n.Errorf("the image has no command; write one into the recipe, with the key command")
 	}
 	d = i.direct
 	d.Args = args
@@ -111,7 +111,7 @@ func (v *service) spawnImage(record func(process.ID) error) (*process.Daemon, er
 	}
 	closeStreams, err := v.connect(&d, i.Program)
 	if err != nil {
-		return nil, fmt.Errorf("connect the output of the program: %w", err)
+		return nil, i18n.Errorf("connect the output of the program: %w", err)
 	}
 	defer closeStreams()
 	const marks = 1_000_000
@@ -129,7 +129,7 @@ func (i *image) writeFiles() error {
 			err = errors.Join(os.Chown(f.Path, int(owner.UID), int(owner.GID)), os.Chmod(f.Path, fs.FileMode(f.Mode)))
 		}
 		if err != nil {
-			return fmt.Errorf("write %s: %w", f.Path, err)
+			return i18n.Errorf("write %s: %w", f.Path, err)
 		}
 	}
 	return nil
@@ -149,7 +149,7 @@ func (s *Supervisor) runJob(ctx context.Context, c *plugin.Call, want command) p
 			r = plugin.Result{}
 		}
 	case <-ctx.Done():
-		r = plugin.Result{Error: plugin.Over(ctx, began)}
+		r = plugin.Fail(plugin.WhyOver(ctx, began))
 	}
 	if _, err := v.stop(context.WithoutCancel(ctx), v.record.stopping()); errors.Join(err, v.removeRecord()) != nil {
 		c.Print("not all processes of the job could be ended")

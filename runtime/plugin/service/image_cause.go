@@ -3,9 +3,9 @@ package service
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"math"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/cause"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
@@ -17,7 +17,7 @@ const causePart = 128 << 10
 
 // advised is a problem of a web port with its fix. The cause in the output of the program goes between them.
 type advised struct {
-	problem, fix string
+	problem, fix i18n.Text
 	// output is the size of the output after which the cause may be; ownCause for a problem that needs none.
 	output int64
 	// guess means that the fix is only worth giving if the program has printed no exception.
@@ -26,18 +26,19 @@ type advised struct {
 
 const ownCause = math.MaxInt64
 
-func (a advised) Error() string { return a.problem + "; " + a.fix }
+func (a advised) Error() string    { return a.Words().String() }
+func (a advised) Words() i18n.Text { return i18n.Textf("%s; %s", a.problem, a.fix) }
 
 // problemOf returns the text of an error without its fix.
-func problemOf(err error) string {
+func problemOf(err error) i18n.Text {
 	if a, is := errors.AsType[advised](err); is {
 		return a.problem
 	}
-	return err.Error()
+	return i18n.FromError(err)
 }
 
 // noServer is the fix for a program that was taken for a server.
-const noServer = "if it is no server, remove web and ports from its recipe, or name it worker: in a Procfile"
+const noServer i18n.Text = "if it is no server, remove web and ports from its recipe, or name it worker: in a Procfile"
 
 // finding returns what the output of the program tells about a failure, since it had a size.
 func (v *service) finding(size int64) cause.Finding {
@@ -55,15 +56,15 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 	case cause.Nothing:
 		return r
 	case cause.LastLine:
-		r.Error = fmt.Sprintf("ended with exit %d after printing: %s", r.ExitCode, f.Text)
+		r = r.Because(i18n.Textf("ended with exit %d after printing: %s", r.ExitCode, f.Text))
 	default:
-		r.Error = fmt.Sprintf("ended with %s (exit %d)", f.Text, r.ExitCode)
+		r = r.Because(i18n.Textf("ended with %s (exit %d)", f.Text, r.ExitCode))
 	}
 	if r.Cause.File == "" {
 		r.Cause.Output = f.Text
 	}
 	if fix := want.fixFor(f); fix != "" {
-		r.Error += "; " + fix
+		r = r.Because(i18n.Textf("%s; %s", r.Reason(), fix))
 	}
 	return r
 }
@@ -71,41 +72,43 @@ func (v *service) explainEnd(r plugin.Result) plugin.Result {
 // explainEarlyEnd explains exit code 0 of a program that has never listened on its web port or another one. final means
 // that another start would do the same.
 func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Result, final bool) {
-	r.Error, r.Cause.Output = "ended with exit code 0 and never listened on a port", ""
+	r = r.Because("ended with exit code 0 and never listened on a port")
+	r.Cause.Output = ""
 	switch f := v.finding(0); {
 	case background:
-		r.Error = "ended with exit code 0 and left processes behind; let it stay in the foreground"
+		r = r.Because("ended with exit code 0 and left processes behind; let it stay in the foreground")
 	case f.Kind >= cause.Logged: // such as a database that does not answer yet
-		r.Error, r.Cause.Output = r.Error+", after "+f.Text, f.Text
+		r = r.Because(i18n.Textf("%s, after %s", r.Reason(), f.Text))
+		r.Cause.Output = f.Text
 		return r, false
 	default:
-		r.Error += "; " + noServer
+		r = r.Because(i18n.Textf("%s; %s", r.Reason(), noServer))
 	}
 	return r, true
 }
 
 // explainUnready returns why the program of an image is not ready, with the error that its output has.
-func (v *service) explainUnready(err error) (message, output string) {
+func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 	want, _ := v.current()
 	a, isWeb := errors.AsType[advised](err)
 	f := v.finding(a.output)
 	switch {
 	case !isWeb && f.Kind < cause.Exception:
-		return err.Error(), v.tail.recent().Last()
+		return i18n.FromError(err), v.tail.recent().Last()
 	case f.Kind < cause.Logged:
-		return err.Error(), ""
+		return i18n.FromError(err), ""
 	case f.Kind == cause.Exception && a.guess:
 		a.fix = ""
 	}
-	message = problemOf(err) + ", after " + f.Text
+	message = i18n.Textf("%s, after %s", problemOf(err), f.Text)
 	if fix := cmp.Or(want.fixFor(f), a.fix); fix != "" {
-		message += "; " + fix
+		message = i18n.Textf("%s; %s", message, fix)
 	}
 	return message, f.Text
 }
 
 // fixFor says what to do about a problem with the database or a missing variable; "" for other findings.
-func (want command) fixFor(f cause.Finding) string {
+func (want command) fixFor(f cause.Finding) i18n.Text {
 	switch problem := f.DatabaseProblem(); {
 	case problem == cause.RefusedPassword:
 		return "a database keeps the password of its first start with its data, so use that one, or change it in the database"
@@ -119,9 +122,9 @@ func (want command) fixFor(f cause.Finding) string {
 	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
 		return ""
 	}
-	fix := "set " + name + " in the file .env of the project"
+	fix := i18n.Textf("set %s in the file .env of the project", name)
 	if settings.Line(want.call.Dir, "env-files") == 0 {
-		fix += ", and write env-files = .env into its recipe"
+		fix = i18n.Textf("%s, and write env-files = .env into its recipe", fix)
 	}
 	return fix
 }

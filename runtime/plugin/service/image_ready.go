@@ -2,13 +2,12 @@ package service
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -99,7 +98,7 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 	case p.Health != nil && r.last != nil:
 		return 0, r.healthError()
 	case p.Health != nil:
-		return 0, errors.New("its first health check is not due")
+		return 0, i18n.Errorf("its first health check is not due")
 	case len(p.Ports) > 0 && !o.reachable:
 		if r.closedAge = o.age; r.wasReady || o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
 			o.age >= max(longestStart, r.timeout) {
@@ -121,7 +120,7 @@ func (r *readiness) healthError() error {
 	if len(args) == 3 && args[1] == "-c" {
 		args = args[2:]
 	}
-	return fmt.Errorf("its health check fails: %w; the check is: %s", r.last, strings.Join(args, " "))
+	return i18n.Errorf("its health check fails: %w; the check is: %s", r.last, strings.Join(args, " "))
 }
 
 func (r *readiness) portError(o observation) error {
@@ -131,9 +130,10 @@ func (r *readiness) portError(o observation) error {
 	}
 	list := strings.Join(ports, " or ")
 	if o.elsewhere != nil {
-		return fmt.Errorf("it listens on %s, but is expected at 0.0.0.0, port %s", strings.Join(o.elsewhere, ", "), list)
+		return i18n.Errorf("it listens on %s, but is expected at 0.0.0.0, port %s",
+			strings.Join(o.elsewhere, ", "), list)
 	}
-	return fmt.Errorf("nothing listens on port %s; if that is right, write ready = none into its recipe", list)
+	return i18n.Errorf("nothing listens on port %s; if that is right, write ready = none into its recipe", list)
 }
 
 // checkImage checks the program of an image until the context ends.

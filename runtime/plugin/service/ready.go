@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/runtime/agent"
@@ -68,11 +68,11 @@ func (k *checker) check(ctx context.Context) error {
 	status, err := want.measure(ctx, "rest", "http://"+k.own.String()+path, "status")
 	switch code := int(status.Float()); {
 	case err != nil:
-		return fmt.Errorf("GET %s: %w", path, err)
+		return i18n.Errorf("GET %s: %w", path, err)
 	case code == 0:
-		return fmt.Errorf("GET %s: %s", path, reason(status.Info))
+		return i18n.Errorf("GET %s: %s", path, reason(status.Info))
 	case code >= 400:
-		return fmt.Errorf("GET %s: status %d", path, code)
+		return i18n.Errorf("GET %s: status %d", path, code)
 	}
 	return nil
 }
@@ -100,7 +100,7 @@ func (k *checker) listens(ctx context.Context, port uint16, foreign []string) er
 			why = "another process listens on it"
 		}
 	}
-	return fmt.Errorf("port %d: %s", port, why)
+	return i18n.Errorf("port %d: %s", port, why)
 }
 
 // owns reports whether the service has the socket of an address that accepts connections.
@@ -185,11 +185,11 @@ func (want command) port() (uint16, error) {
 		text := want.expand(ready.Arg)
 		n, err := strconv.ParseUint(text, 10, 16)
 		if err != nil || n == 0 {
-			return 0, fmt.Errorf("ready = tcp %s: %q is not a port", ready.Arg, text)
+			return 0, i18n.Errorf("ready = tcp %s: %q is not a port", ready.Arg, text)
 		}
 		return uint16(n), nil
 	case port == 0 && (ready.Kind == model.ReadyTCP || ready.Kind == model.ReadyHTTP):
-		return 0, fmt.Errorf("ready = %s needs the export port, with a number from 1 to 65535", ready.Kind)
+		return 0, i18n.Errorf("ready = %s needs the export port, with a number from 1 to 65535", ready.Kind)
 	}
 	return port, nil
 }
@@ -197,13 +197,13 @@ func (want command) port() (uint16, error) {
 func (want command) exec(ctx context.Context, line string) error {
 	m, err := want.measure(ctx, "exec", line, "exit")
 	if err == nil && m.Float() != 0 {
-		err = fmt.Errorf("exit %d", int(m.Float()))
+		err = i18n.Errorf("exit %d", int(m.Float()))
 		if m.Info != "" {
-			err = fmt.Errorf("%w: %s", err, m.Info[strings.LastIndexByte(m.Info, '\n')+1:])
+			err = i18n.Errorf("%w: %s", err, m.Info[strings.LastIndexByte(m.Info, '\n')+1:])
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", line, err)
+		return i18n.Errorf("%s: %w", line, err)
 	}
 	return nil
 }
@@ -237,7 +237,7 @@ func measureOnce(ctx context.Context, kind, source, name string, most time.Durat
 	c.Name = name
 	all, err := handler.New(probe.Check{Check: c}, on)(ctx)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = fmt.Errorf("no answer within %v", most)
+		err = i18n.Errorf("no answer within %v", most)
 	}
 	if err != nil {
 		return probe.Measurement{}, err

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"net/netip"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -60,7 +60,7 @@ func (r record) write(folder string) error {
 		err = os.Rename(name+".new", name)
 	}
 	if err != nil {
-		return fmt.Errorf("record the service: %w", err)
+		return i18n.Errorf("record the service: %w", err)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (s *Supervisor) spawn(ctx context.Context, want command, reported agent.Ser
 func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin.Result) {
 	c := want.call
 	if ctx.Err() != nil {
-		return nil, plugin.Result{Error: plugin.Over(ctx, time.Now())}
+		return nil, plugin.Fail(plugin.WhyOver(ctx, time.Now()))
 	}
 	v := newService(s, c.View.Path, want)
 	v.record = record{
@@ -132,7 +132,7 @@ func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin
 	}
 	output, err := createOutput(v.folder, want.RunAs)
 	if err != nil {
-		return nil, failure(fmt.Errorf("create the file for the output of the service: %w", err))
+		return nil, plugin.ResultOf(i18n.Errorf("create the file for the output of the service: %w", err))
 	}
 	defer output.Close()
 	store := func(id process.ID) error {
@@ -147,7 +147,7 @@ func (s *Supervisor) launch(ctx context.Context, want command) (*service, plugin
 	}
 	if err != nil {
 		v.closeOutput(false)
-		return nil, want.locate(failure(err))
+		return nil, want.locate(plugin.ResultOf(err))
 	}
 	v.follow()
 	return v, plugin.Result{}

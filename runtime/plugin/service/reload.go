@@ -2,12 +2,12 @@ package service
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -34,7 +34,7 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 	printed := v.tail.size()
 	if isSignal {
 		if err := process.Signal(main, how); err != nil {
-			return failure(fmt.Errorf("reload with %s: %w", how, err))
+			return plugin.ResultOf(i18n.Errorf("reload with %s: %w", how, err))
 		}
 	} else {
 		cmd := process.Of(c)
@@ -42,13 +42,13 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 		cmd.Dir, cmd.RunAs = want.Dir, want.RunAs
 		cmd.Env = append(slices.Clip(want.Env), "MAINPID="+strconv.Itoa(main)) // the name that systemd uses
 		if r := process.Run(ctx, cmd); r.Failed() {
-			r.Error = "reload: " + r.Error
+			r = r.Because(i18n.Textf("reload: %s", r.Reason()))
 			return r
 		}
 	}
 	if !v.awaitWorkers(ctx, how, main, workers) && v.daemon.Alive() {
 		if found := v.tail.since(printed, isRefusal).Cause(want.folders()); found.Output != "" {
-			return plugin.Result{Error: "the service refused the new configuration and keeps the old one", Cause: found}
+			return plugin.Result{Cause: found}.Because("the service refused the new configuration and keeps the old one")
 		}
 	}
 	return v.readyAgain(ctx, c, how)
@@ -121,11 +121,12 @@ func (v *service) readyAgain(ctx context.Context, c *plugin.Call, how string) pl
 	if !v.daemon.Alive() {
 		<-v.daemon.Done()
 		r := v.result()
-		r.Error = fmt.Sprintf("the service ended after reload = %s: %s", how, r.Error)
+		r = r.Because(i18n.Textf("the service ended after reload = %s: %s", how, r.Reason()))
 		return r
 	}
 	if err != nil && c.Change == nil {
-		return plugin.Result{Error: "not ready after the reload: " + process.Mask(err.Error(), c.Secrets)}
+		return plugin.Fail(i18n.Textf("not ready after the reload: %s",
+			process.MaskText(i18n.FromError(err), c.Secrets)))
 	}
 	return plugin.Result{}
 }

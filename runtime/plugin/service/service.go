@@ -2,7 +2,6 @@ package service
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"time"
 
@@ -132,11 +131,11 @@ func (v *service) awaitReady(ctx context.Context) plugin.Result {
 	select {
 	case <-v.settled:
 	case <-ctx.Done():
-		return plugin.Result{Error: plugin.Over(ctx, began)}
+		return plugin.Fail(plugin.WhyOver(ctx, began))
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return plugin.Result{ExitCode: v.state.ExitCode, Error: v.state.Error.String(), Cause: v.state.Cause}
+	return plugin.Result{ExitCode: v.state.ExitCode, Cause: v.state.Cause}.Because(v.state.Error)
 }
 
 // begin starts the goroutine that checks the service and notices its end.
@@ -225,7 +224,7 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 	case ctx.Err() != nil || !v.daemon.Alive():
 		return false
 	case err != nil:
-		v.set(v.unready(fmt.Errorf("not ready after %v: %w", most, err)))
+		v.set(v.unready(i18n.Errorf("not ready after %v: %w", most, err)))
 	default:
 		v.set(v.ready())
 	}
@@ -250,14 +249,15 @@ func (v *service) ready() agent.ServiceChanged {
 // unready returns the state after a failed check.
 func (v *service) unready(err error) agent.ServiceChanged {
 	want, _ := v.current()
-	var r plugin.Result
+	reason, output := i18n.FromError(err), ""
 	if want.image != nil {
-		r.Error, r.Cause.Output = v.explainUnready(err)
+		reason, output = v.explainUnready(err)
 	} else {
-		r.Error, r.Cause.Output = err.Error(), v.tail.recent().Last()
+		output = v.tail.recent().Last()
 	}
+	r := plugin.Result{Cause: lifecycle.Cause{Output: output}}.Because(reason)
 	return agent.ServiceChanged{
-		Path: v.path, State: agent.ServiceUnready, Error: i18n.Pending(process.Mask(r.Error, want.call.Secrets)),
+		Path: v.path, State: agent.ServiceUnready, Error: process.MaskText(reason, want.call.Secrets),
 		Cause: want.locate(at(r, want.call, "ready")).Cause,
 	}
 }
@@ -269,13 +269,14 @@ func (v *service) ended(ctx context.Context) {
 	want, rec := v.current()
 	background := v.succeeded() && len(v.daemon.Members()) > 0
 	if background && want.image == nil {
-		r.Error += ": it went to the background, but the command of run must stay in the foreground"
+		r = r.Because(i18n.Textf("%s: it went to the background, but the command of run must stay in the foreground",
+			r.Reason()))
 	} else if v.succeeded() && want.web() != nil && !rec.Ready && !v.web.listened.Load() {
 		r, final = v.explainEarlyEnd(r, background)
 	}
 	v.noteWantedPort()
 	if _, err := v.daemon.Stop(ctx, rec.Grace); err != nil {
-		r.Error += "; " + err.Error()
+		r = r.Because(i18n.Textf("%s; %s", r.Reason(), err))
 	}
 	v.closeOutput(true)
 	if v.succeeded() && want.image.isTool() {

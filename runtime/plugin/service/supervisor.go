@@ -126,14 +126,14 @@ func recipe(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result 
 	}
 	r := p.Run(ctx, c)
 	if c.View.Policy.User != "" && (c.Op == lifecycle.Deploy || c.Op == lifecycle.Start) && !r.Failed() {
-		return failure(process.Own(c.DataDir, c.View.Policy.User)) // the script ran as the agent
+		return plugin.ResultOf(process.Own(c.DataDir, c.View.Policy.User)) // the script ran as the agent
 	}
 	return r
 }
 
 func (s *Supervisor) start(ctx context.Context, p plugin.Plugin, c *plugin.Call) plugin.Result {
 	if err := s.end(ctx, c.View.Path, c); err != nil {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	want, r := s.configure(c)
 	if !r.Failed() {
@@ -177,14 +177,14 @@ func (s *Supervisor) update(ctx context.Context, p plugin.Plugin, c *plugin.Call
 	default:
 		return r
 	}
-	return failure(v.applied(want))
+	return plugin.ResultOf(v.applied(want))
 }
 
 // restart replaces the process of a service within an update.
 func (s *Supervisor) restart(ctx context.Context, c *plugin.Call, old *service, want command) plugin.Result {
 	c.Print("restarting, because the environment or a rendered file has changed")
 	if err := s.end(ctx, c.View.Path, c); err != nil {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	v, r := s.spawn(context.WithoutCancel(ctx), want, old.reported)
 	if r.Failed() {
@@ -214,7 +214,7 @@ func (s *Supervisor) stop(ctx context.Context, p plugin.Plugin, c *plugin.Call) 
 		r, err = plugin.Result{}, s.endBelow(ctx, c.View.Path, c)
 	}
 	if err != nil {
-		return failure(err)
+		return plugin.ResultOf(err)
 	}
 	return r
 }
@@ -250,7 +250,7 @@ func (s *Supervisor) end(ctx context.Context, path string, c *plugin.Call) error
 	how := v.record.stopping()
 	killed, err := v.stop(patient, how)
 	if err != nil {
-		return fmt.Errorf("stop the service of %s: %w", path, err)
+		return i18n.Errorf("stop the service of %s: %w", path, err)
 	}
 	if killed && patient.Err() == nil {
 		c.Print(fmt.Sprintf("killed %s, which had not ended %v after %s (timeout.stop)", path, how.grace, how.signal))
@@ -307,7 +307,7 @@ func (s *Supervisor) Adopt(c *plugin.Call) {
 	want, _ := s.command(c) // the start has reported what is wrong; without an environment, an exec check fails
 	v := s.load(path, want)
 	if v == nil {
-		v = gone(s, path, plugin.Result{Error: "its process is gone"})
+		v = gone(s, path, plugin.Fail("its process is gone"))
 	}
 	s.watch(v)
 	v.resume()
@@ -335,13 +335,6 @@ func Remove(dir, path string) error {
 	return errors.Join(os.RemoveAll(s.folder(path)), files.Remove(files.ConfigDir(dir, path)))
 }
 
-func failure(err error) plugin.Result {
-	if err == nil {
-		return plugin.Result{}
-	}
-	return plugin.Result{Error: err.Error()}
-}
-
 // at gives a failure without a place that of a key of the recipe.
 func at(r plugin.Result, c *plugin.Call, key string) plugin.Result {
 	if r.Cause.File != "" {
@@ -362,6 +355,6 @@ func limit(dir string, op lifecycle.Operation, otherwise time.Duration) time.Dur
 // exit returns the event for a service that has ended.
 func exit(path string, r plugin.Result) agent.ServiceChanged {
 	return agent.ServiceChanged{
-		Path: path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: i18n.Pending(r.Error), Cause: r.Cause,
+		Path: path, State: agent.ServiceExited, ExitCode: r.ExitCode, Error: r.Reason(), Cause: r.Cause,
 	}
 }

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
-	"github.com/roboconf/workbench/runtime/plugin/cause"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
 	"github.com/roboconf/workbench/runtime/plugin/mustache"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -43,7 +43,7 @@ func render(want command, sum io.Writer) plugin.Result {
 		fmt.Fprintf(sum, "%q %d %s", f.name, len(f.text), f.text)
 	}
 	if err := store(want.call.ConfigDir, list, want.RunAs); err != nil {
-		return failure(fmt.Errorf("write the rendered templates: %w", err))
+		return plugin.ResultOf(i18n.Errorf("write the rendered templates: %w", err))
 	}
 	return r
 }
@@ -54,7 +54,7 @@ func renderAll(want command) (list []rendered, r plugin.Result) {
 		return nil, r
 	}
 	if err != nil {
-		return nil, failure(err)
+		return nil, plugin.ResultOf(err)
 	}
 	defer root.Close()
 	data := environ.Config(want.call, environ.Environ{Vars: want.Env})
@@ -65,14 +65,13 @@ func renderAll(want command) (list []rendered, r plugin.Result) {
 		}
 		f, err := renderOne(root, name, data, partial)
 		if err != nil {
-			r.Cause = lifecycle.Cause{File: path.Join(templates, name), Line: cause.TemplateLine(err.Error())}
-			return fmt.Errorf("template %s: %w", r.Cause.File, err)
+			r.Cause = lifecycle.Cause{File: path.Join(templates, name), Line: mustache.Line(err)}
+			return i18n.Errorf("template %s: %w", r.Cause.File, err)
 		}
 		list = append(list, f)
 		return nil
 	})
-	r.Error = failure(err).Error
-	return list, r
+	return list, r.Because(i18n.FromError(err))
 }
 
 // renderOne renders a template. A file that is no text stays as it is.

@@ -3,7 +3,6 @@ package service
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -49,7 +49,7 @@ func (w *webPort) current() route {
 	if r := w.route.Load(); r != nil {
 		return *r
 	}
-	return route{err: errors.New("it listens on no port")}
+	return route{err: i18n.Errorf("it listens on no port")}
 }
 
 // web returns the web port of the program of an image; nil for none.
@@ -106,7 +106,7 @@ func (v *service) watchWeb(ctx context.Context) {
 			v.restate(v.unready(err))
 		case !hinted && o.age > hintAfter:
 			hinted = true
-			v.tail.note("not ready yet: " + problemOf(err))
+			v.tail.note("not ready yet: " + problemOf(err).String())
 		}
 		pause := min(max(o.age/50, 5*time.Millisecond), 250*time.Millisecond)
 		if state != 0 {
@@ -145,7 +145,7 @@ func (v *service) connectWeb(s *webSearch, o observation) (agent.ServiceState, e
 	}
 	next, open := route{target: dialAddress(e.at, e.answer.onlyV6)}, s.relayed()
 	if err := w.relay.Listen(open, next.target); err != nil {
-		next.err = fmt.Errorf("it listens on %s, and port %d cannot be relayed to it: %s",
+		next.err = i18n.Errorf("it listens on %s, and port %d cannot be relayed to it: %s",
 			e.at, s.web.Port, reason(err.Error()))
 		w.route.Store(&next)
 		return agent.ServiceUnready, next.err

@@ -2,14 +2,13 @@ package service
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"net/http"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
@@ -173,9 +172,9 @@ func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	switch e, best := s.chosen, s.best(); {
 	case e == nil && s.serves && (best == nil || !s.isExpected(best)):
 		s.serves = false
-		return agent.ServiceUnready, fmt.Errorf("it no longer listens on %s", s.known)
+		return agent.ServiceUnready, i18n.Errorf("it no longer listens on %s", s.known)
 	case e == nil && best != nil:
-		return 0, fmt.Errorf("it listens on %s, and may still open port %d", s.list(), s.web.Port)
+		return 0, i18n.Errorf("it listens on %s, and may still open port %d", s.list(), s.web.Port)
 	case e == nil:
 		err = s.portError()
 		overdue = min(o.silence, o.idle) >= quietStart || o.age >= idleStart && o.idle >= quietStart/4 ||
@@ -207,9 +206,10 @@ func (s *webSearch) list() string {
 
 func (s *webSearch) portError() error {
 	a := advised{problem: "it runs, but listens on no port", guess: true}
-	if a.fix = noServer + "; if it needs more time, set timeout.start"; len(s.endpoints) > 0 {
-		a.problem = fmt.Sprintf("it listens on %s, but serves no page there", s.list())
-		a.fix = fmt.Sprintf("let it listen on port %d, or write its port into web and ports in its recipe", s.web.Port)
+	a.fix = i18n.Textf("%s; if it needs more time, set timeout.start", noServer)
+	if len(s.endpoints) > 0 {
+		a.problem = i18n.Textf("it listens on %s, but serves no page there", s.list())
+		a.fix = i18n.Textf("let it listen on port %d, or write its port into web and ports in its recipe", s.web.Port)
 	}
 	return a
 }
@@ -220,19 +220,19 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	a := advised{fix: "if it is no web server, write ready = tcp into its recipe", output: e.output, guess: true}
 	switch e.answer.kind {
 	case notAsked:
-		return false, errors.New("it has not answered " + request + " yet")
+		return false, i18n.Errorf(i18n.Textf("it has not answered %s yet", request))
 	case refused:
-		a.problem, a.fix = fmt.Sprintf("it listens on %s, which cannot be reached", e.at), "let it listen on 0.0.0.0"
+		a.problem, a.fix = i18n.Textf("it listens on %s, which cannot be reached", e.at), "let it listen on 0.0.0.0"
 		return lasted >= errorTime, a
 	case closed:
-		a.problem = fmt.Sprintf("it listens on %s, but closes the connection of %s without an answer", e.at, request)
+		a.problem = i18n.Textf("it listens on %s, but closes the connection of %s without an answer", e.at, request)
 		return lasted >= 2*errorTime, a
 	case silent:
-		a.problem = fmt.Sprintf("it listens on %s, but does not answer %s within %v", e.at, request, pageTime)
+		a.problem = i18n.Textf("it listens on %s, but does not answer %s within %v", e.at, request, pageTime)
 		return true, a
 	case hostRefused:
 		name, _, _ := strings.Cut(s.web.Host, ":")
-		a.problem = fmt.Sprintf("it answers %s with %d, because it refuses the host name %s", request, status, name)
+		a.problem = i18n.Textf("it answers %s with %d, because it refuses the host name %s", request, status, name)
 		a.fix = "add that name to its ALLOWED_HOSTS, or write the name that visitors use as web.host into its recipe"
 		a.output = ownCause
 		return true, a
@@ -240,8 +240,8 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	if status < http.StatusInternalServerError {
 		return false, nil
 	}
-	a.problem, a.guess = fmt.Sprintf("it answers %s with %d", request, status), false
-	a.fix = fmt.Sprintf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
+	a.problem, a.guess = i18n.Textf("it answers %s with %d", request, status), false
+	a.fix = i18n.Textf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
 	if status >= http.StatusBadGateway && status <= http.StatusGatewayTimeout {
 		return lasted >= unavailableTime, a
 	}

@@ -5,7 +5,6 @@ package settings
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -32,15 +32,15 @@ func Read(path string) (entries []Entry, found bool, err error) {
 		return nil, false, nil
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("read settings: %w", err)
+		return nil, false, i18n.Errorf("read settings: %w", err)
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	if err != nil {
-		return nil, false, fmt.Errorf("read settings: %w", err)
+		return nil, false, i18n.Errorf("read settings: %w", err)
 	}
 	if len(data) > maxFile {
-		return nil, false, fmt.Errorf("read settings: %s has more than %d bytes", path, maxFile)
+		return nil, false, i18n.Errorf("read settings: %s has more than %d bytes", path, maxFile)
 	}
 	text, _ := textfile.Decode(data)
 	return Parse(text), true, nil
@@ -94,7 +94,8 @@ func Timeout(dir string, op lifecycle.Operation) (limit time.Duration, set bool,
 			continue
 		}
 		if limit, set = model.ParseDuration(e.Value); !set {
-			return 0, false, fmt.Errorf("read %s in recipe.properties, line %d: %q is not a duration up to 24h, such as 90s or 15m", e.Key, e.Line, e.Value)
+			return 0, false, i18n.Errorf("read %s in recipe.properties, line %d: %q is not a duration up to 24h, "+
+				"such as 90s or 15m", e.Key, e.Line, e.Value)
 		}
 	}
 	return limit, set, nil // the last entry wins, as in every properties file

@@ -25,8 +25,7 @@ func entry(r api.Record, did status.Action) (trace.Entry, bool) {
 		shown := did.Verb != status.VerbInternal && !r.Failed // its refusal follows
 		return trace.Entry{Kind: trace.Operation, Words: cmp.Or(liveWords(did), olderWords(r), r.Text)}, shown
 	case "refusal":
-		why := cmp.Or(i18n.Join(": ", liveWords(did), did.Reason), r.Text)
-		return trace.Entry{Kind: trace.Operation, Words: i18n.Textf("refused: %s", why), Problem: true}, true
+		return trace.Entry{Kind: trace.Operation, Words: i18n.Textf("refused: %s", Refusal(r)), Problem: true}, true
 	case "change", "restart":
 	default:
 		return trace.Entry{Kind: trace.Operation, Words: r.Text}, r.Kind == "rule" || r.Kind == "command"
@@ -40,6 +39,12 @@ func entry(r api.Record, did status.Action) (trace.Entry, bool) {
 	}
 	e.Problem = r.To == lifecycle.Problem.String() || r.Failed
 	return e, e.From != e.To || r.Failed || r.Kind == "restart"
+}
+
+// Refusal returns what was requested and why it is refused, for a record of the kind "refusal".
+func Refusal(r api.Record) i18n.Text {
+	did := r.Did()
+	return cmp.Or(i18n.Join(": ", liveWords(did), did.Reason), r.Text)
 }
 
 // liveWords returns an action in the words that users type; "" if the history has the same ones.

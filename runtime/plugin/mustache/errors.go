@@ -1,0 +1,29 @@
+package mustache
+
+import (
+	"errors"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// lineError is an error at a line of a template.
+type lineError struct {
+	line int
+	err  error
+}
+
+func errorAt(line int, format i18n.Text, args ...any) error {
+	return &lineError{line, i18n.Errorf(format, args...)}
+}
+
+func (e *lineError) Error() string    { return e.Words().String() }
+func (e *lineError) Words() i18n.Text { return i18n.Textf("line %d: %w", e.line, e.err) }
+func (e *lineError) Unwrap() error    { return e.err }
+
+// Line returns the line of the outermost template that an error is about; 0 for none.
+func Line(err error) int {
+	if e, is := errors.AsType[*lineError](err); is {
+		return e.line
+	}
+	return 0
+}
