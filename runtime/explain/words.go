@@ -121,9 +121,9 @@ func (a Advice) String() string { return a.Words().String() }
 func (a Advice) Words() i18n.Text {
 	switch a.Verb {
 	case Start:
-		return i18n.Textf("start %s", a.Path)
+		return i18n.Textf("[[advice]]start %s", a.Path)
 	case Deploy:
-		return i18n.Textf("deploy %s", a.Path)
+		return i18n.Textf("[[advice]]deploy %s", a.Path)
 	case Add:
 		return i18n.Textf("add an instance of %s", a.Component)
 	case Declare:

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"hash/fnv"
 	"io"
 	"os"
@@ -84,7 +85,7 @@ type checker struct {
 }
 
 func damaged(format string, args ...any) error {
-	return i18n.Errorf(i18n.Textf("%%w: %s", format), append([]any{ErrDamaged}, args...)...)
+	return i18n.Errorf("%w: %w", ErrDamaged, fmt.Errorf(format, args...))
 }
 
 func check(file io.ReaderAt) error {

@@ -28,9 +28,8 @@ var actions = []string{"deploy", "start", "update", "stop", "undeploy"}
 func read(entries []settings.Entry, action string) (list []instruction, err error) {
 	taken := map[string]int{} // line numbers by operation and position
 	for _, e := range entries {
-		reject := func(format string, args ...any) error {
-			return i18n.Errorf(i18n.Textf("%%s, line %%d: %%s: %s",
-				format), append([]any{instructions, e.Line, e.Key}, args...)...)
+		reject := func(format i18n.Text, args ...any) error {
+			return i18n.Errorf("%s, line %d: %s: %v", instructions, e.Line, e.Key, i18n.Textf(format, args...))
 		}
 		words := strings.Split(strings.ToLower(e.Key), ".")
 		if len(words) != 3 {
