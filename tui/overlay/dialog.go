@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -14,9 +15,11 @@ import (
 
 // Dialog asks the user to choose an option.
 type Dialog struct {
-	title   string
+	speaker
+	title   i18n.Text
+	texts   []i18n.Text
 	again   string   // a key equivalent to Enter
-	whole   []string // the original lines
+	whole   []string // the translated texts
 	lines   []string // the wrapped lines
 	width   int      // width of the screen for which they were wrapped
 	options []pane.Action
@@ -27,7 +30,8 @@ type Dialog struct {
 
 // NewChoice returns a dialog with options; Esc cancels.
 func NewChoice(c pane.Choose) *Dialog {
-	d := &Dialog{title: c.Title, again: c.Again, whole: c.Lines, lines: c.Lines, options: c.Options}
+	d := &Dialog{title: c.Title, again: c.Again, texts: c.Lines, options: c.Options}
+	d.speak(nil)
 	d.list.Resize(len(c.Options))
 	d.list.Select(c.At)
 	return d
@@ -84,7 +88,7 @@ func (d *Dialog) choose() ([]pane.Intent, bool) {
 	}
 	o := d.options[d.list.At]
 	if o.Off != "" {
-		return []pane.Intent{pane.Tell{Text: o.Title + ": " + o.Off}}, false
+		return []pane.Intent{pane.Disabled(o.Title, o.Off)}, false
 	}
 	return o.Do(), true
 }
@@ -117,12 +121,12 @@ func (d *Dialog) page(down bool) {
 // Place returns a rectangle near the middle.
 func (d *Dialog) Place(w, h int) cell.Rect {
 	d.fit(w)
-	widest := cell.Width(d.title) + 6
+	widest := cell.Width(d.say(d.title)) + 6
 	for _, l := range d.lines {
 		widest = max(widest, cell.Width(l)+4)
 	}
 	for _, o := range d.options {
-		widest = max(widest, cell.Width(strings.TrimSpace(o.Title+" "+o.Off))+9)
+		widest = max(widest, cell.Width(strings.TrimSpace(d.say(o.Title)+" "+d.say(o.Off)))+9)
 	}
 	return centred(w, h, max(widest, 36), d.above()+len(d.options)+2)
 }
@@ -154,8 +158,8 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 	for i := from; i < to; i++ {
 		o := d.options[i]
 		x := rows.Put(2, i-from, fmt.Sprintf("%-3s", t.Say(KeyName(o.Key))), t.Style(theme.Link))
-		x = rows.Put(x+1, i-from, cell.Cut(o.Title, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
-		rows.Put(x+1, i-from, cell.Cut(o.Off, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		x = rows.Put(x+1, i-from, cell.Cut(t.Say(o.Title), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		rows.Put(x+1, i-from, cell.Cut(t.Say(o.Off), w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 		if i == d.list.At {
 			widget.Row(rows, i-from, t, true)
 		}
@@ -174,13 +178,14 @@ func (d *Dialog) drawLines(in *cell.Grid, t *theme.Theme) int {
 		in.Put(1, y, cell.Cut(l, w-2, t.Glyphs().Ellipsis), t.Style(theme.Text))
 	}
 	if more := len(d.lines) - d.room; more > 0 {
-		in.Put(1, d.room, t.Say(fmt.Sprintf("%d more: PgUp, PgDn", more)), t.Style(theme.Muted))
+		in.Put(1, d.room, t.Say(i18n.Textf("%d more: PgUp, PgDn", more)), t.Style(theme.Muted))
 	}
 	return d.room + 1
 }
 
 // Prompt asks for a line of text.
 type Prompt struct {
+	speaker
 	ask   pane.Ask
 	input widget.Input
 }
@@ -228,7 +233,7 @@ func (p *Prompt) Actions() []pane.Action {
 
 // Place returns a rectangle near the middle.
 func (p *Prompt) Place(w, h int) cell.Rect {
-	return centred(w, h, max(cell.Width(p.ask.Title)+8, 56), 5)
+	return centred(w, h, max(cell.Width(p.say(p.ask.Title))+8, 56), 5)
 }
 
 // Draw draws the field.

@@ -7,28 +7,33 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// Field is a row of a form. Its texts are translated already.
+// Field is a row of a form.
 type Field struct {
-	ID, Label, Hint string
-	Value, Detail   string
-	Secret          bool // what is typed is not shown
-	Choices         []Choice
+	ID, Value           string
+	Label, Hint, Detail i18n.Text
+	Secret              bool // what is typed is not shown
+	Choices             []Choice
 }
 
 // Choice is a value that a field offers. Other values can be typed.
-type Choice struct{ Value, Detail string }
+type Choice struct {
+	Value  string
+	Detail i18n.Text
+}
 
 // FormContent is what a form shows.
 type FormContent struct {
 	Fields []Field
-	Lines  []string // what the values mean, or why they are wrong; translated already
-	Failed bool     // it cannot be accepted
-	Wrong  string   // the ID of the field to correct; "" if that is not known
-	Empty  bool     // that field only lacks its value
+	Lines  []i18n.Text // what the values mean, or why they are wrong
+	Failed bool        // it cannot be accepted
+	Wrong  string      // the ID of the field to correct; "" if that is not known
+	Empty  bool        // that field only lacks its value
 }
 
 // FormActions are what a form calls. It waits for the next Show after Change and Retry.
@@ -41,7 +46,8 @@ type FormActions struct {
 // Form has fields whose values depend on each other, and a button below them. Its owner computes the content outside of
 // the loop.
 type Form struct {
-	title, button, waitText string
+	speaker
+	title, button, waitText i18n.Text
 	do                      FormActions
 
 	content FormContent
@@ -62,7 +68,7 @@ type fieldEdit struct {
 }
 
 // NewForm returns a form that waits for its content.
-func NewForm(title, button, waitText string, do FormActions) *Form {
+func NewForm(title, button, waitText i18n.Text, do FormActions) *Form {
 	return &Form{title: title, button: button, waitText: waitText, do: do, waiting: true}
 }
 
@@ -189,14 +195,14 @@ func (f *Form) updateEdit(msg tea.Msg) {
 		e.input.Propose(e.choices[e.list.At].Value)
 	default:
 		if e.input.Update(msg); e.input.Text != before {
-			e.filter()
+			e.filter(f.theme)
 		}
 	}
 }
 
-func (e *fieldEdit) filter() {
+func (e *fieldEdit) filter(t *theme.Theme) {
 	e.choices = slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
-		return !strings.Contains(Bare(c.Value+" "+c.Detail), Bare(e.input.Text))
+		return !strings.Contains(Bare(c.Value+" "+t.Say(c.Detail)), Bare(e.input.Text))
 	})
 	e.list, e.picked = widget.List{Len: len(e.choices)}, false
 }
@@ -221,7 +227,7 @@ func (f *Form) commit(value string) {
 }
 
 // buttonTitle returns the title of the last row.
-func (f *Form) buttonTitle() string {
+func (f *Form) buttonTitle() i18n.Text {
 	switch {
 	case f.waiting:
 		return f.waitText
@@ -247,19 +253,19 @@ func (f *Form) Actions() []pane.Action {
 
 // hear lists the rows by number, or the choices of the field that is edited.
 func (f *Form) hear() Heard {
-	h := Heard{Lines: append([]string{f.title}, f.content.Lines...), Field: true}
+	h := Heard{Lines: append([]i18n.Text{f.title}, f.content.Lines...), Field: true}
 	if e := f.edit; e != nil {
-		h.Lines = append(h.Lines, e.Label+"  "+e.Hint)
+		h.Lines = append(h.Lines, i18n.Textf("%s  %s", e.Label, e.Hint))
 		if e.Secret {
 			h.Lines = append(h.Lines, "What you type here is visible.")
 		}
 		for _, c := range e.Choices {
-			h.Lines = append(h.Lines, strings.TrimSpace(c.Value+"  "+c.Detail))
+			h.Lines = append(h.Lines, i18n.Join("  ", i18n.Raw(c.Value), c.Detail))
 		}
 		return h
 	}
 	for _, field := range f.content.Fields {
-		h.Options = append(h.Options, pane.Action{Title: field.Label + "  " + field.Value, Off: field.Detail})
+		h.Options = append(h.Options, pane.Action{Title: i18n.Textf("%s  %s", field.Label, field.Value), Off: field.Detail})
 	}
 	h.Options = append(h.Options, pane.Action{Title: f.buttonTitle()})
 	return h

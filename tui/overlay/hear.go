@@ -1,19 +1,19 @@
 package overlay
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
 // Heard is an overlay as text, for the plain mode.
 type Heard struct {
-	Lines []string // the title is first
+	Lines []i18n.Text // the title is first
 	// Options are the choices, by key, or by number if they have none.
 	Options []pane.Action
 	// Field reports that any line of text is an answer; an empty line uses Text.
@@ -35,7 +35,7 @@ func Hear(l Overlay, t *theme.Theme) Heard {
 	area := l.Place(100, 60)
 	g := cell.New(area.W, area.H)
 	l.Draw(g, pane.Frame{Theme: t})
-	return Heard{Lines: Lines(g), Options: l.Actions()}
+	return Heard{Lines: i18n.RawAll(Lines(g)), Options: l.Actions()}
 }
 
 // Answer sends a line to an overlay; done reports that it closes.
@@ -43,7 +43,7 @@ func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
 	if a, ok := l.(audible); ok {
 		return a.reply(line)
 	}
-	at := Chosen(l.Actions(), line)
+	at := Chosen(nil, l.Actions(), line)
 	if at < 0 {
 		return nil, line == ""
 	}
@@ -51,10 +51,11 @@ func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
 	return a.Do(), a.Key == "esc"
 }
 
-// Chosen returns the option that a line selects by key, number or title; -1 for none.
-func Chosen(options []pane.Action, line string) int {
+// Chosen returns the option that a line selects by key, number or title, translated or not; -1 for none.
+func Chosen(t *theme.Theme, options []pane.Action, line string) int {
 	for i, o := range options {
-		if o.Key != "" && strings.EqualFold(o.Key, line) || strings.EqualFold(o.Title, line) {
+		titled := strings.EqualFold(t.Say(o.Title), line) || strings.EqualFold(o.Title.String(), line)
+		if titled || o.Key != "" && strings.EqualFold(o.Key, line) {
 			return i
 		}
 	}
@@ -82,11 +83,11 @@ func Lines(g *cell.Grid) []string {
 }
 
 func (d *Dialog) hear() Heard {
-	return Heard{Lines: append([]string{d.title}, d.lines...), Options: d.options}
+	return Heard{Lines: append([]i18n.Text{d.title}, i18n.RawAll(d.lines)...), Options: d.options}
 }
 
 func (d *Dialog) reply(line string) ([]pane.Intent, bool) {
-	at := Chosen(d.options, line)
+	at := Chosen(d.theme, d.options, line)
 	if at < 0 {
 		return nil, line == ""
 	}
@@ -95,7 +96,7 @@ func (d *Dialog) reply(line string) ([]pane.Intent, bool) {
 }
 
 func (p *Prompt) hear() Heard {
-	return Heard{Lines: []string{p.ask.Title, p.ask.Hint}, Field: true, Text: p.ask.Text}
+	return Heard{Lines: []i18n.Text{p.ask.Title, p.ask.Hint}, Field: true, Text: p.ask.Text}
 }
 
 func (p *Prompt) reply(line string) ([]pane.Intent, bool) {
@@ -109,10 +110,10 @@ func (p *Prompt) reply(line string) ([]pane.Intent, bool) {
 }
 
 func (p *Page) hear() Heard {
-	h := Heard{Lines: []string{p.title}}
-	for _, l := range p.lines {
-		if text := strings.TrimRight(l.Key+"  "+l.Text, " "); text != "" {
-			h.Lines = append(h.Lines, strings.TrimPrefix(text, "  "))
+	h := Heard{Lines: []i18n.Text{p.title}}
+	for _, l := range p.rows {
+		if text := strings.TrimRight(l.key+"  "+l.text, " "); text != "" {
+			h.Lines = append(h.Lines, i18n.Raw(strings.TrimPrefix(text, "  ")))
 		}
 	}
 	return h
@@ -123,9 +124,9 @@ func (p *Page) reply(string) ([]pane.Intent, bool) { return nil, true }
 // hear lists the matching items. Typed text filters them, a number selects one.
 func (p *Palette) hear() Heard {
 	const most = 20
-	h := Heard{Lines: []string{p.title, p.hint}, Field: true}
+	h := Heard{Lines: []i18n.Text{p.title, p.hint}, Field: true}
 	for _, it := range p.found[:min(len(p.found), most)] {
-		h.Options = append(h.Options, pane.Action{Title: strings.TrimRight(it.shown+"  "+it.Detail, " "), Off: it.Off})
+		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", it.Title, it.Detail), Off: it.Off})
 	}
 	return h
 }
@@ -145,7 +146,7 @@ func (p *Palette) reply(line string) ([]pane.Intent, bool) {
 	return nil, false
 }
 
-func (l *Leader) hear() Heard { return Heard{Lines: []string{"then press"}, Options: l.actions} }
+func (l *Leader) hear() Heard { return Heard{Lines: []i18n.Text{"then press"}, Options: l.actions} }
 
 func (l *Leader) reply(line string) ([]pane.Intent, bool) {
 	intents, _ := pane.PressInMenu(l.actions, line)
@@ -154,19 +155,19 @@ func (l *Leader) reply(line string) ([]pane.Intent, bool) {
 
 // hear reads the selected alternative. A number selects another one.
 func (p *Preview) hear() Heard {
-	h := Heard{Lines: []string{p.look.Title, p.look.Hint}}
+	h := Heard{Lines: []i18n.Text{p.look.Title, p.look.Hint}}
 	for i, s := range p.look.Sights {
-		h.Options = append(h.Options, pane.Action{Title: strings.TrimSpace(s.Title + "  " + s.Detail)})
+		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", s.Title, s.Detail)})
 		if i != p.list.At {
 			continue
 		}
-		h.Lines = slices.Concat(h.Lines, []string{h.Options[i].Title}, s.Cautions, s.Notes)
+		h.Lines = slices.Concat(h.Lines, []i18n.Text{h.Options[i].Title}, s.Cautions, s.Notes)
 		if s.Rows == nil {
 			continue
 		}
 		for _, r := range s.Rows() {
 			if r.Sign == '+' || r.Sign == '-' {
-				h.Lines = append(h.Lines, fmt.Sprintf("%d %c %s", r.Number, r.Sign, r.Text))
+				h.Lines = append(h.Lines, i18n.Textf("%d %c %s", r.Number, r.Sign, r.Text))
 			}
 		}
 	}
@@ -176,7 +177,7 @@ func (p *Preview) hear() Heard {
 
 func (p *Preview) reply(line string) ([]pane.Intent, bool) {
 	options := p.hear().Options
-	switch at := Chosen(options, line); {
+	switch at := Chosen(p.theme, options, line); {
 	case at < 0:
 		return nil, line == ""
 	case at < len(p.look.Sights):

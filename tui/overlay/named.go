@@ -6,6 +6,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -22,7 +23,10 @@ type Named struct {
 func newNamed(c pane.Confirm) *Named {
 	n := &Named{name: c.Name, then: c.Then}
 	n.Dialog = NewChoice(pane.Choose{Title: c.Title, Lines: c.Lines, Options: []pane.Action{
-		{ID: "confirm.name", Key: "enter", Title: "To confirm, type " + c.Name, Do: func() []pane.Intent { intents, _ := n.answer(); return intents }},
+		{
+			ID: "confirm.name", Key: "enter", Title: i18n.Textf("To confirm, type %s", c.Name),
+			Do: func() []pane.Intent { intents, _ := n.answer(); return intents },
+		},
 		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
 	}})
 	return n
@@ -58,7 +62,7 @@ func (n *Named) Draw(g *cell.Grid, f pane.Frame) {
 	in := widget.Box(g, f.Theme, n.title)
 	w, _ := in.Size()
 	y := n.drawLines(in, f.Theme)
-	in.Put(1, y, n.options[0].Title, f.Theme.Style(theme.Strong))
+	in.Put(1, y, f.Theme.Say(n.options[0].Title), f.Theme.Style(theme.Strong))
 	at := n.input.Draw(in.Sub(cell.Rect{X: 1, Y: y + 1, W: w - 2, H: 1}), f.Theme, "Enter: OK, Esc: cancel")
 	if f.Cursor != nil {
 		*f.Cursor = pane.Point{X: 2 + at, Y: y + 2, Show: true}

@@ -7,6 +7,7 @@ import (
 	"github.com/sahilm/fuzzy"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -14,19 +15,17 @@ import (
 
 // Item is an entry of the palette.
 type Item struct {
-	Title  string // searched text
-	Detail string
-	Key    string // equivalent key
-	Off    string // why it is disabled; "" if it is enabled
-	// Ours reports that the title belongs to the program, so it is translated.
-	Ours bool
-	Do   func() []pane.Intent
+	Title  i18n.Text // searched text
+	Detail i18n.Text
+	Key    string    // equivalent key
+	Off    i18n.Text // why it is disabled; "" if it is enabled
+	Do     func() []pane.Intent
 }
 
 // Source returns the items for the text after a prefix. Fixed items need no query.
 type Source struct {
 	Prefix string // ">", "@", "#", ":", or "" for the default source
-	Hint   string
+	Hint   i18n.Text
 	Items  func(query string) []Item
 	Fixed  bool
 	// Last returns items that follow the matching ones whatever the query is; nil for none.
@@ -35,12 +34,12 @@ type Source struct {
 
 // Palette is a searchable list.
 type Palette struct {
-	title, hint string
+	speaker
+	title, hint i18n.Text
 	sources     []Source
 	input       widget.Input
 	list        widget.List
 	found       []hit
-	say         func(string) string // translates titles; nil for English
 }
 
 // hit is a matching item, with the positions of the matched letters.
@@ -59,7 +58,7 @@ func NewPalette(sources []Source, text string) *Palette {
 }
 
 // NewChoiceOf returns a searchable list of items.
-func NewChoiceOf(title string, items []Item) *Palette {
+func NewChoiceOf(title i18n.Text, items []Item) *Palette {
 	p := &Palette{title: title, hint: "type to search", sources: []Source{{
 		Hint: "No matches.", Items: func(string) []Item { return items },
 	}}}
@@ -88,14 +87,14 @@ func (p *Palette) search() {
 	p.found = p.found[:0]
 	if query == "" || s.Fixed {
 		for _, it := range items {
-			p.found = append(p.found, hit{Item: it, shown: p.shown(it)})
+			p.found = append(p.found, hit{Item: it, shown: p.say(it.Title)})
 		}
 	} else {
 		p.match(query, items)
 	}
 	if s.Last != nil {
 		for _, it := range s.Last(query) {
-			p.found = append(p.found, hit{Item: it, shown: p.shown(it)})
+			p.found = append(p.found, hit{Item: it, shown: p.say(it.Title)})
 		}
 	}
 	p.list.Select(0)
@@ -107,36 +106,28 @@ func (p *Palette) search() {
 func (p *Palette) match(query string, items []Item) {
 	shown, english := make([]string, len(items)), make([]string, len(items))
 	for i, it := range items {
-		shown[i], english[i] = unaccented.Replace(p.shown(it)), it.Title
+		shown[i], english[i] = unaccented.Replace(p.say(it.Title)), it.Title.String()
 	}
 	found := map[int]bool{}
 	for _, m := range fuzzy.Find(unaccented.Replace(query), shown) {
-		title := p.shown(items[m.Index])
+		title := p.say(items[m.Index].Title)
 		p.found, found[m.Index] = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)}), true
 	}
 	bare, none := Bare(query), len(p.found) == 0
 	for _, m := range fuzzy.Find(query, english) {
 		if !found[m.Index] && (none || strings.Contains(Bare(m.Str), bare)) {
-			p.found = append(p.found, hit{Item: items[m.Index], shown: p.shown(items[m.Index])})
+			p.found = append(p.found, hit{Item: items[m.Index], shown: p.say(items[m.Index].Title)})
 		}
 	}
 	var whole, scattered []hit
 	for _, h := range p.found {
-		if strings.Contains(Bare(h.shown), bare) || strings.Contains(Bare(h.Title), bare) {
+		if strings.Contains(Bare(h.shown), bare) || strings.Contains(Bare(h.Title.String()), bare) {
 			whole = append(whole, h)
 		} else {
 			scattered = append(scattered, h)
 		}
 	}
 	p.found = append(whole, scattered...)
-}
-
-// shown returns the translated title.
-func (p *Palette) shown(it Item) string {
-	if it.Ours && p.say != nil {
-		return p.say(it.Title)
-	}
-	return it.Title
 }
 
 // Update handles keys, pasted text and clicks.
@@ -179,7 +170,7 @@ func (p *Palette) choose() ([]pane.Intent, bool) {
 	}
 	it := p.found[p.list.At]
 	if it.Off != "" {
-		return []pane.Intent{pane.Tell{Text: it.Title + ": " + it.Off}}, true
+		return []pane.Intent{pane.Disabled(it.Title, it.Off)}, true
 	}
 	return it.Do(), true
 }
@@ -252,24 +243,28 @@ func drawItem(g *cell.Grid, y int, it hit, t *theme.Theme) {
 }
 
 // KeyName formats a key: "ctrl+p" is "^P", "f5" is "F5", "enter" is "Enter".
-func KeyName(key string) string {
+func KeyName(key string) i18n.Text {
+	if name, ok := keyNames[key]; ok {
+		return name
+	}
 	if letter, ok := strings.CutPrefix(key, "ctrl+"); ok {
 		if len(letter) == 1 {
-			return "^" + strings.ToUpper(letter)
+			return i18n.Raw("^" + strings.ToUpper(letter))
 		}
-		return "^" + KeyName(letter)
+		return i18n.Textf("^%s", KeyName(letter))
 	}
 	if rest, ok := strings.CutPrefix(key, "shift+"); ok {
-		return "Shift+" + KeyName(rest)
-	}
-	switch key {
-	case "pgup":
-		return "PgUp"
-	case "pgdown":
-		return "PgDown"
+		return i18n.Textf("Shift+%s", KeyName(rest))
 	}
 	if len(key) > 1 && key[0] < 0x80 {
-		return strings.ToUpper(key[:1]) + key[1:]
+		key = strings.ToUpper(key[:1]) + key[1:]
 	}
-	return key
+	return i18n.Raw(key)
+}
+
+// keyNames are the keys whose names depend on the language.
+var keyNames = map[string]i18n.Text{
+	"enter": "Enter", "esc": "Esc", "space": "Space", "backspace": "Backspace", "delete": "[[key]]Delete",
+	"up": "Up", "down": "Down", "left": "Left", "right": "Right", "home": "Home", "end": "End",
+	"pgup": "PgUp", "pgdown": "PgDown",
 }

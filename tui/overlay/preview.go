@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -15,6 +16,7 @@ import (
 
 // Preview shows a list of alternatives, and the changes of the selected one.
 type Preview struct {
+	speaker
 	look pane.Preview
 	list widget.List
 	rows []text.Row // changes of the alternative with the index of
@@ -127,9 +129,9 @@ const (
 
 // rowsOf returns the sentences of an alternative, wrapped for a width, then its rows.
 func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
-	add := func(sign byte, first string, sentences []string) {
+	add := func(sign byte, first string, sentences []i18n.Text) {
 		for _, sentence := range sentences {
-			for i, line := range cell.Wrap(t.SayWhole(sentence), max(w-4, 10)) {
+			for i, line := range cell.Wrap(t.Say(sentence), max(w-4, 10)) {
 				if i == 0 {
 					line = first + line
 				} else {
@@ -149,17 +151,17 @@ func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
 
 // keys returns the last line, which lists the keys.
 func (p *Preview) keys(t *theme.Theme) string {
-	var parts []string
+	var parts []i18n.Text
 	if p.list.At < len(p.look.Sights) && p.look.Sights[p.list.At].Take != nil {
 		parts = append(parts, "Enter: OK")
 	}
 	for _, o := range p.look.Options {
-		parts = append(parts, KeyName(o.Key)+" "+t.Say(o.Title))
+		parts = append(parts, i18n.Join(" ", KeyName(o.Key), o.Title))
 	}
 	if len(p.rows) > p.room {
 		parts = append(parts, "PgDown: more")
 	}
-	return t.Say(strings.Join(append(parts, "Esc: cancel"), "   "))
+	return t.Say(i18n.Join("   ", append(parts, "Esc: cancel")...))
 }
 
 func (p *Preview) drawList(g *cell.Grid, t *theme.Theme) {
@@ -188,10 +190,7 @@ func DrawRows(g *cell.Grid, t *theme.Theme, rows []text.Row) {
 			g.Put(1, y, r.Text, t.Style(theme.Text))
 			continue
 		case '~':
-			unchanged := fmt.Sprintf("%d unchanged lines", r.Number)
-			if r.Number == 1 {
-				unchanged = "1 unchanged line"
-			}
+			unchanged := i18n.Plural(r.Number, "%d unchanged line", "%d unchanged lines")
 			g.Put(7, y, t.Glyphs().Ellipsis+" "+t.Say(unchanged), t.Style(theme.Muted))
 			continue
 		}

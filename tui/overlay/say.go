@@ -3,52 +3,42 @@ package overlay
 import (
 	"strings"
 
-	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
 // Speak sets the language of an overlay before it opens, because its size depends on the text. Overlays without a
 // text-dependent size ignore it.
 func Speak(l Overlay, t *theme.Theme) {
-	if s, ok := l.(interface{ speak(say func(string) string) }); ok {
-		s.speak(t.Say)
+	if s, ok := l.(interface{ speak(t *theme.Theme) }); ok {
+		s.speak(t)
 	}
 }
 
-func (d *Dialog) speak(say func(string) string) {
-	d.title = say(d.title)
-	lines := make([]string, len(d.whole))
-	for i, l := range d.whole {
-		lines[i] = say(l)
+// speaker is the language of an overlay that needs its texts outside of Draw. The zero value is English.
+type speaker struct{ theme *theme.Theme }
+
+func (s *speaker) speak(t *theme.Theme) { s.theme = t }
+
+func (s *speaker) say(text i18n.Text) string { return s.theme.Say(text) }
+
+func (d *Dialog) speak(t *theme.Theme) {
+	d.theme = t
+	d.whole = make([]string, len(d.texts))
+	for i, text := range d.texts {
+		d.whole[i] = d.say(text)
 	}
-	realign(d.whole, lines)
-	options := make([]pane.Action, len(d.options))
-	for i, o := range d.options {
-		o.Title, o.Off = say(o.Title), say(o.Off)
-		options[i] = o
-	}
-	d.whole, d.lines, d.width, d.options = lines, lines, 0, options
+	realign(i18n.Strings(d.texts), d.whole)
+	d.lines, d.width = d.whole, 0
 }
 
-func (p *Prompt) speak(say func(string) string) { p.ask.Title = say(p.ask.Title) }
-
-func (p *Page) speak(in func(string) string) {
-	p.title, p.say = in(p.title), in
-	say(in, p.lines)
+func (p *Page) speak(t *theme.Theme) {
+	p.theme = t
+	p.translate()
 }
 
-// say translates lines in place.
-func say(in func(string) string, lines []Line) {
-	for i, l := range lines {
-		lines[i].Key = in(l.Key)
-		if !l.Verbatim {
-			lines[i].Text = in(l.Text)
-		}
-	}
-}
-
-func (p *Palette) speak(say func(string) string) {
-	p.say = say
+func (p *Palette) speak(t *theme.Theme) {
+	p.theme = t
 	p.search()
 }
 

@@ -7,6 +7,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -14,38 +16,51 @@ import (
 
 // Page shows a text, such as help.
 type Page struct {
-	title string
+	speaker
+	title i18n.Text
 	lines []Line
+	rows  []pageRow     // the lines, translated
 	own   int           // number of initial lines; Amend replaces the others
 	more  []pane.Action // actions for the lines that Amend added
 	enter []pane.Action // see OnEnter
-	say   func(string) string
 	list  widget.List
 	width int
 }
 
 // Line is a line of a page.
 type Line struct {
-	Text    string
-	Key     string // in a separate column before the text
-	Off     bool   // disabled, shown faint
+	Text    i18n.Text
+	Key     i18n.Text // in a separate column before the text
+	Off     bool      // disabled, shown faint
 	Heading bool
-	// Verbatim reports that the text is not translated, because it does not belong to the program.
-	Verbatim bool
 }
 
 // NewPage returns a page.
-func NewPage(title string, lines []Line) *Page {
-	return &Page{title: title, lines: lines, own: len(lines)}
+func NewPage(title i18n.Text, lines []Line) *Page {
+	p := &Page{title: title, lines: lines, own: len(lines)}
+	p.translate()
+	return p
+}
+
+// pageRow is a translated line, or a part of one.
+type pageRow struct {
+	key, text    string
+	off, heading bool
+}
+
+// translate makes the rows. It removes control sequences, because lines quote the output of recipes.
+func (p *Page) translate() {
+	p.rows = make([]pageRow, len(p.lines))
+	for i, l := range p.lines {
+		p.rows[i] = pageRow{p.say(l.Key), sanitize.Plain(p.say(l.Text)), l.Off, l.Heading}
+	}
 }
 
 // Amend replaces the text and the actions after the initial text of a page.
 func (p *Page) Amend(lines []Line, actions ...pane.Action) {
-	if p.say != nil {
-		say(p.say, lines)
-	}
 	p.lines = append(p.lines[:p.own:p.own], lines...)
 	p.more = slices.Concat(p.enter, actions)
+	p.translate()
 }
 
 // OnEnter gives Enter an action. The page closes with it.
@@ -68,7 +83,7 @@ func Help(contexts []Context) *Page {
 			}
 			text := a.Title
 			if a.Off != "" {
-				text += "  (" + a.Off + ")"
+				text = i18n.Textf("%s  (%s)", text, a.Off)
 			}
 			lines = append(lines, Line{Key: KeyName(a.Key), Text: text, Off: a.Off != ""})
 		}
@@ -78,7 +93,7 @@ func Help(contexts []Context) *Page {
 
 // Context is a group of actions, such as a pane.
 type Context struct {
-	Title   string
+	Title   i18n.Text
 	Actions []pane.Action
 }
 
@@ -113,8 +128,8 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 
 func (p *Page) copy() []pane.Intent {
 	var b strings.Builder
-	for _, l := range p.lines {
-		b.WriteString(strings.TrimSpace(l.Key+"\t"+l.Text) + "\n")
+	for _, l := range p.rows {
+		b.WriteString(strings.TrimSpace(l.key+"\t"+l.text) + "\n")
 	}
 	return []pane.Intent{pane.Copy{Text: b.String()}}
 }
@@ -131,28 +146,21 @@ func (p *Page) Actions() []pane.Action {
 func (p *Page) Place(w, h int) cell.Rect {
 	p.width = min(w-8, 84)
 	rows := p.wrapped()
-	widest := max(cell.Width(p.title), p.keysWidth())
+	widest := max(cell.Width(p.say(p.title)), p.keysWidth())
 	for _, r := range rows {
-		widest = max(widest, p.indent()+cell.Width(r.Text))
+		widest = max(widest, p.indent()+cell.Width(r.text))
 	}
 	return centred(w, h, widest+6, len(rows)+3)
 }
 
 // pageKeys starts the last line of a page.
-const pageKeys = "Esc: close, c: copy"
+const pageKeys i18n.Text = "Esc: close, c: copy"
 
 // keysWidth returns the width of the last line.
 func (p *Page) keysWidth() int {
-	lines := []Line{{Text: pageKeys}}
+	n := cell.Width(p.say(pageKeys))
 	for _, a := range p.more {
-		lines = append(lines, Line{Text: "    "}, Line{Text: KeyName(a.Key)}, Line{Text: a.Title})
-	}
-	if p.say != nil {
-		say(p.say, lines)
-	}
-	n := 0
-	for _, l := range lines {
-		n += cell.Width(l.Text)
+		n += 4 + cell.Width(p.say(KeyName(a.Key))) + cell.Width(p.say(a.Title))
 	}
 	return n
 }
@@ -160,23 +168,23 @@ func (p *Page) keysWidth() int {
 // indent returns the width of the column of keys.
 func (p *Page) indent() int {
 	n := 0
-	for _, l := range p.lines {
-		if l.Key != "" {
-			n = max(n, cell.Width(l.Key)+3)
+	for _, l := range p.rows {
+		if l.key != "" {
+			n = max(n, cell.Width(l.key)+3)
 		}
 	}
 	return n
 }
 
 // wrapped returns the lines, wrapped to the width.
-func (p *Page) wrapped() []Line {
-	var rows []Line
-	for _, l := range p.lines {
-		for i, part := range cell.Wrap(l.Text, max(p.width-p.indent(), 10)) {
+func (p *Page) wrapped() []pageRow {
+	var rows []pageRow
+	for _, l := range p.rows {
+		for i, part := range cell.Wrap(l.text, max(p.width-p.indent(), 10)) {
 			row := l
-			row.Text = part
+			row.text = part
 			if i > 0 {
-				row.Key = ""
+				row.key = ""
 			}
 			rows = append(rows, row)
 		}
@@ -198,17 +206,17 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 		r := rows[i]
 		style := t.Style(theme.Text)
 		switch {
-		case r.Heading:
+		case r.heading:
 			style = t.Style(theme.Strong)
-		case r.Off:
+		case r.off:
 			style = t.Style(theme.Muted)
 		}
-		body.Put(2, i-from, r.Key, t.Style(theme.Link))
+		body.Put(2, i-from, r.key, t.Style(theme.Link))
 		x := 2
-		if !r.Heading {
+		if !r.heading {
 			x += p.indent()
 		}
-		body.Put(x, i-from, r.Text, style)
+		body.Put(x, i-from, r.text, style)
 	}
 	p.list.Bar(body, t)
 	x := in.Put(2, h-1, t.Say(pageKeys), t.Style(theme.Muted))

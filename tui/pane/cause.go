@@ -1,6 +1,7 @@
 package pane
 
 import (
+	"cmp"
 	"io/fs"
 	"path"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/explain"
@@ -20,7 +22,7 @@ import (
 type ShowCause struct{ Path string }
 
 // CauseTitle is the title of the actions that return ShowCause.
-const CauseTitle = "Open the recipe where it failed"
+const CauseTitle i18n.Text = "Open the recipe where it failed"
 
 // RecipeFailed reports whether the present state of an instance is a failure of its recipe or service.
 func RecipeFailed(s manager.Status) bool {
@@ -112,7 +114,7 @@ func (r Recipe) setting(keys []string) (Open, bool) {
 			}
 		}
 	}
-	file := First(r.paths[model.RunScript], r.paths[load.RecipeFile])
+	file := cmp.Or(r.paths[model.RunScript], r.paths[load.RecipeFile])
 	return Open{File: file}, file != ""
 }
 

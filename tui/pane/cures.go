@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 )
 
@@ -68,7 +69,7 @@ func Cured(fixes []diag.Fix, lang diag.Language) []Intent {
 	choose := Choose{Title: "Quick fix"}
 	for i, fix := range fixes[:min(len(fixes), 9)] {
 		choose.Options = append(choose.Options, Action{
-			ID: fmt.Sprintf("fix.%d", i+1), Key: fmt.Sprint(i + 1), Title: fix.Title.In(lang),
+			ID: fmt.Sprintf("fix.%d", i+1), Key: fmt.Sprint(i + 1), Title: i18n.Raw(fix.Title.In(lang)),
 			Do: func() []Intent { return []Intent{Cure{Fix: fix}} },
 		})
 	}

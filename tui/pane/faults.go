@@ -3,17 +3,18 @@ package pane
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
 )
 
 // breaking returns an option that injects or ends a fault.
-func breaking(key, title string, f fault.Fault) Action {
+func breaking(key string, title i18n.Text, f fault.Fault) Action {
 	return Action{ID: "break." + key, Key: key, Title: title, Do: func() []Intent { return []Intent{Break{Fault: f}} }}
 }
 
 // BreakMachine asks for a fault of a machine or of the broker.
 func BreakMachine(path string) Choose {
-	return Choose{Title: "Faults of " + path, Options: []Action{
+	return Choose{Title: i18n.Textf("Faults of %s", path), Options: []Action{
 		breaking("k", "Crash it, as in a power failure", fault.Crash{Machine: path}),
 		breaking("p", "Pause it, with everything on it", fault.Pause{Machine: path}),
 		breaking("c", "Disconnect it from the broker", fault.Partition{Machine: path}),

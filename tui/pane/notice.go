@@ -4,6 +4,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -21,7 +22,7 @@ type (
 	Show struct {
 		File, Text string
 		Span       source.Span
-		ReadOnly   string
+		ReadOnly   i18n.Text
 	}
 	// Reveal asks the explorer to select a file or a folder.
 	Reveal struct{ Path string }
@@ -50,10 +51,10 @@ type (
 )
 
 // Stated is a pane with text for the left of the status bar, such as "Ln 13 Col 12".
-type Stated interface{ State() string }
+type Stated interface{ State() i18n.Text }
 
 // Noted is a pane with a note at the right of its title, such as "zoom 2".
-type Noted interface{ Note() string }
+type Noted interface{ Note() i18n.Text }
 
 // Located is a pane with a cursor or selection in a file.
 type Located interface{ Place() source.Place }

@@ -8,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -21,7 +22,7 @@ type Pane interface {
 	// ID is a stable name, such as "files" or "editor".
 	ID() string
 	// Title is shown in the border.
-	Title() string
+	Title() i18n.Text
 	// Update handles a key or mouse message for this pane (with coordinates relative to its inner area), or a notice
 	// of this package. It does no I/O.
 	Update(msg tea.Msg) []Intent
@@ -48,10 +49,10 @@ type Point struct {
 
 // Action is something that the user can do. A disabled action stays visible with its reason.
 type Action struct {
-	ID    string // "topology.zoom-in"
-	Key   string // in Bubble Tea's notation: "ctrl+s", "f5", "enter"; "" if only the palette offers it
-	Title string // for users: "Zoom in"
-	Off   string // why it is disabled; "" if it is enabled
+	ID    string    // "topology.zoom-in"
+	Key   string    // in Bubble Tea's notation: "ctrl+s", "f5", "enter"; "" if only the palette offers it
+	Title i18n.Text // for users: "Zoom in"
+	Off   i18n.Text // why it is disabled; "" if it is enabled
 	Do    func() []Intent
 	// Main reports that the status bar shows the key first, also where there is little room.
 	Main bool
@@ -104,15 +105,16 @@ type (
 	Browse struct{ Path string }
 	// Ask opens a dialog with a text field. Then receives the answer.
 	Ask struct {
-		Title, Hint, Text string
-		Start             bool // Text is the start of the answer, so typing does not replace it
-		Then              func(answer string) []Intent
+		Title, Hint i18n.Text
+		Text        string
+		Start       bool // Text is the start of the answer, so typing does not replace it
+		Then        func(answer string) []Intent
 	}
 	// Confirm opens a yes/no dialog. The default is no, unless Yes is set because nothing can be lost. If Name is set,
 	// the user has to type it instead.
 	Confirm struct {
-		Title string
-		Lines []string
+		Title i18n.Text
+		Lines []i18n.Text
 		Yes   bool
 		Name  string
 		Then  func() []Intent
@@ -125,14 +127,14 @@ type (
 		Data func(w io.Writer) error
 	}
 	// Read shows a text in a window.
-	Read struct{ Title, Text string }
+	Read struct{ Title, Text i18n.Text }
 	// Explain shows why an instance is not started.
 	Explain struct{ Path string }
 	// Copy copies text to the clipboard.
 	Copy struct{ Text string }
 	// Tell shows a short message in the status bar.
 	Tell struct {
-		Text    string
+		Text    i18n.Text
 		Problem bool
 		Cause   Intent // opens the place of the problem; nil for none
 	}
@@ -140,8 +142,8 @@ type (
 	Taken struct{}
 	// Choose opens a dialog with options. Enter and the key Again choose the option At; Esc cancels.
 	Choose struct {
-		Title   string
-		Lines   []string
+		Title   i18n.Text
+		Lines   []i18n.Text
 		Options []Action
 		At      int
 		Again   string
@@ -169,7 +171,7 @@ func Press(actions []Action, key string) ([]Intent, bool) {
 			continue
 		}
 		if a.Off != "" {
-			return []Intent{Tell{Text: a.Title + ": " + a.Off}}, true
+			return []Intent{Disabled(a.Title, a.Off)}, true
 		}
 		return a.Do(), true
 	}

@@ -34,13 +34,13 @@ func RolloutStage(t *theme.Theme, r manager.RolloutStatus) string {
 	if r.Stage == "" {
 		return RolloutProgress(t, r)
 	}
-	return RolloutProgress(t, r) + t.Colon() + t.SayWhole(sanitize.Plain(r.Stage))
+	return RolloutProgress(t, r) + t.Colon() + t.Say(sanitize.Plain(r.Stage))
 }
 
 // RolloutWait returns what the open rollout waits for and for how long, and its colour.
 func RolloutWait(t *theme.Theme, v *live.View) (string, theme.Role) {
 	r := v.Rollout
-	text := t.SayWhole(sanitize.Plain(strings.TrimPrefix(r.Reason, r.Stage+": ")))
+	text := t.Say(sanitize.Plain(strings.TrimPrefix(r.Reason, r.Stage+": ")))
 	switch {
 	case r.Failed:
 		return text, theme.Severe
@@ -50,7 +50,7 @@ func RolloutWait(t *theme.Theme, v *live.View) (string, theme.Role) {
 		text = t.Say("waits until you promote it to the next stage")
 	case r.Until.After(v.Time) && !v.Time.IsZero():
 		left := rollout.Duration(r.Until.Sub(v.Time).Round(time.Second))
-		text += " (" + t.Say(left+" to go") + ")"
+		text += " (" + t.Say(i18n.Textf("%s to go", left)) + ")"
 	}
 	return text, theme.StateMoving
 }
@@ -78,7 +78,7 @@ func RolloutTag(t *theme.Theme, s manager.Status) (string, theme.Role) {
 		words, role = append(words, t.Say("new")), theme.Good
 	}
 	if s.Weight != nil {
-		words = append(words, t.Say(fmt.Sprintf("w%d", *s.Weight)))
+		words = append(words, t.Say(i18n.Textf("w%d", *s.Weight)))
 	}
 	return strings.Join(words, " "), role
 }

@@ -3,6 +3,7 @@ package pane
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 )
 
@@ -19,16 +20,16 @@ type (
 
 // Pick opens a searchable list; Esc cancels.
 type Pick struct {
-	Title   string
+	Title   i18n.Text
 	Options []Option
 }
 
 // Option is an entry of the list.
 type Option struct {
-	Title  string // searched text
-	Detail string
-	Key    string // equivalent key; "" for none
-	Off    string // why it is disabled; "" if it is enabled
+	Title  i18n.Text // searched text
+	Detail i18n.Text
+	Key    string    // equivalent key; "" for none
+	Off    i18n.Text // why it is disabled; "" if it is enabled
 	Do     func() []Intent
 }
 

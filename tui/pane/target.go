@@ -1,6 +1,7 @@
 package pane
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -13,13 +14,13 @@ type Target struct {
 	Path string
 	View *live.View
 	// Off explains why no operation is possible; "" if the run has the instance.
-	Off string
+	Off i18n.Text
 }
 
 // Actions returns the operations; id is the prefix of their names.
 func (t Target) Actions(id string) []Action {
 	s, _ := t.View.Status(t.Path)
-	wish := func(name, key, title, off string, intents ...Intent) Action {
+	wish := func(name, key string, title, off i18n.Text, intents ...Intent) Action {
 		return Action{ID: id + "." + name, Key: key, Title: title, Off: First(t.Off, off), Do: func() []Intent { return intents }}
 	}
 	request := func(state lifecycle.State) Intent { return Operate{Op: manager.Request{Path: t.Path, State: state}} }
@@ -29,11 +30,11 @@ func (t Target) Actions(id string) []Action {
 	}
 	return []Action{
 		wish("why", "w", "Explain its state", "", Explain{Path: t.Path}),
-		wish("start", "s", "Start", explain.NotStartable(s.State).String(), request(lifecycle.DeployedStarted)),
-		wish("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine).String(), request(lifecycle.DeployedStopped)),
+		wish("start", "s", "Start", i18n.Pending(explain.NotStartable(s.State)), request(lifecycle.DeployedStarted)),
+		wish("stop", "t", "Stop", i18n.Pending(explain.NotStoppable(s.State, s.Machine)), request(lifecycle.DeployedStopped)),
 		wish("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
-		wish("undeploy", "u", "Undeploy", explain.NotDeployed(s.State).String(), undeploy),
-		wish("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine).String(),
+		wish("undeploy", "u", "Undeploy", i18n.Pending(explain.NotDeployed(s.State)), undeploy),
+		wish("restart", "S", "Restart", i18n.Pending(explain.NotStoppable(s.State, s.Machine)),
 			Operate{Op: manager.Restart{Path: t.Path}}),
 		wish("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
 		wish("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),
@@ -55,13 +56,13 @@ func (t Target) OrCause(usual Action) Action {
 func (t Target) faults(s manager.Status) Intent {
 	menu := BreakMachine(t.View.MachineOf(t.Path))
 	if s.Service {
-		menu.Options = append(menu.Options, breaking("x", "Kill the service "+t.Path, fault.Crash{Machine: t.Path}))
+		menu.Options = append(menu.Options, breaking("x", i18n.Textf("Kill the service %s", t.Path), fault.Crash{Machine: t.Path}))
 	}
 	return menu
 }
 
 // silent explains why an instance has no logs.
-func (t Target) silent() string {
+func (t Target) silent() i18n.Text {
 	if t.recorded() != "" {
 		return "a trace contains no logs"
 	}
@@ -72,7 +73,7 @@ func (t Target) silent() string {
 }
 
 // recorded explains that the run is a recorded trace, on which no operation is possible.
-func (t Target) recorded() string {
+func (t Target) recorded() i18n.Text {
 	if t.View != nil && t.View.Record != "" {
 		return "this is a trace: its machines no longer exist"
 	}
@@ -80,7 +81,7 @@ func (t Target) recorded() string {
 }
 
 // closed explains why no shell can be opened on a machine.
-func (t Target) closed() string {
+func (t Target) closed() i18n.Text {
 	if off := t.recorded(); off != "" {
 		return off
 	}
@@ -90,7 +91,7 @@ func (t Target) closed() string {
 	return t.unmade()
 }
 
-func (t Target) mute() string {
+func (t Target) mute() i18n.Text {
 	switch {
 	case t.recorded() != "":
 		return t.recorded()
@@ -105,7 +106,7 @@ func (t Target) mute() string {
 }
 
 // unmade explains why there is no machine.
-func (t Target) unmade() string {
+func (t Target) unmade() i18n.Text {
 	if s, ok := t.View.Status(t.View.MachineOf(t.Path)); !ok || s.State == lifecycle.NotDeployed {
 		return "its machine is not deployed"
 	}

@@ -1,9 +1,10 @@
 package settings
 
 import (
-	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Wish is a setting that assigns a key to an action.
@@ -85,30 +86,30 @@ func (k Keys) of(w Wish) map[string]string {
 }
 
 // refused explains why a setting is invalid in any case.
-func refused(actions []Action, w Wish) string {
+func refused(actions []Action, w Wish) i18n.Text {
 	i := slices.IndexFunc(actions, func(a Action) bool { return a.ID == w.ID })
 	if i < 0 {
 		ids := make([]string, len(actions))
 		for i, a := range actions {
 			ids[i] = a.ID
 		}
-		return fmt.Sprintf("unknown action %q%s", w.ID, meant(w.ID, ids))
+		return withSuggestion(i18n.Textf("unknown action %q", w.ID), w.ID, ids)
 	}
 	switch a := actions[i]; {
 	case w.Key == "":
 		return ""
 	case Unsent(w.Key) != "":
-		return fmt.Sprintf("%s cannot be the key of %s: %s", w.Key, w.ID, Unsent(w.Key))
+		return i18n.Textf("%s cannot be the key of %s: %s", w.Key, w.ID, Unsent(w.Key))
 	case w.Key == "esc":
-		return "esc always goes back: it cannot be the key of " + w.ID
+		return i18n.Textf("esc always goes back: it cannot be the key of %s", w.ID)
 	case !w.Leader && a.Typing && len([]rune(w.Key)) == 1:
-		return fmt.Sprintf("%s cannot be the key of %s: it types text", w.Key, w.ID)
+		return i18n.Textf("%s cannot be the key of %s: it types text", w.Key, w.ID)
 	}
 	return ""
 }
 
 // clash finds two actions with the same key in one place, and returns the setting to ignore: the later one.
-func (k Keys) clash(actions []Action, wishes []Wish) (Wish, string) {
+func (k Keys) clash(actions []Action, wishes []Wish) (Wish, i18n.Text) {
 	for i, a := range actions {
 		for _, b := range actions[:i] {
 			for _, leader := range []bool{false, true} {
@@ -120,7 +121,7 @@ func (k Keys) clash(actions []Action, wishes []Wish) (Wish, string) {
 					if other == w.ID {
 						other = b.ID
 					}
-					return w, fmt.Sprintf("%s cannot be the key of %s: it is already the key of %s; change that one first", w.Key, w.ID, other)
+					return w, i18n.Textf("%s cannot be the key of %s: it is already the key of %s; change that one first", w.Key, w.ID, other)
 				}
 			}
 		}

@@ -3,6 +3,8 @@ package settings
 import (
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // ReadKey converts a key from the user's notation to the terminal's: "^P" and "Ctrl+P" are "ctrl+p", "F5" is "f5",
@@ -37,7 +39,7 @@ var (
 )
 
 // Unsent explains why terminals or desktops do not forward a key; "" if they do.
-func Unsent(key string) string {
+func Unsent(key string) i18n.Text {
 	switch {
 	case key == "":
 		return "it is not a key"
@@ -62,7 +64,7 @@ func Unsent(key string) string {
 }
 
 // unsentFunction is Unsent for a function key.
-func unsentFunction(n string) string {
+func unsentFunction(n string) i18n.Text {
 	switch n {
 	case "1", "2", "3", "4", "5", "6", "7", "8", "9", "12":
 		return ""
@@ -73,7 +75,7 @@ func unsentFunction(n string) string {
 }
 
 // unsentControl is Unsent for a key with Ctrl.
-func unsentControl(rest string) string {
+func unsentControl(rest string) i18n.Text {
 	switch rest {
 	case "i":
 		return "terminals send the same for Tab"

@@ -2,11 +2,11 @@
 package settings
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/model/textfile"
@@ -17,11 +17,14 @@ type Setting struct {
 	Name string
 	// Values are the allowed values, the default first.
 	Values []Value
-	Title  string // description
+	Title  i18n.Text // description
 }
 
 // Value is an allowed value.
-type Value struct{ Word, Means string }
+type Value struct {
+	Word  string
+	Means i18n.Text
+}
 
 // Usual returns the default value of a setting.
 func (s Setting) Usual() string { return s.Values[0].Word }
@@ -111,15 +114,17 @@ const (
 // Problem is an invalid line.
 type Problem struct {
 	Line int // starts at 1; 0 if the problem is not about a line
-	Text string
+	Text i18n.Text
 }
 
-// Error returns the message after the number of the line, in the format of compilers.
-func (p Problem) Error() string {
+func (p Problem) Error() string { return p.Words().String() }
+
+// Words returns the message after the number of the line, in the format of compilers.
+func (p Problem) Words() i18n.Text {
 	if p.Line == 0 {
-		return "settings: " + p.Text
+		return i18n.Textf("settings: %s", p.Text)
 	}
-	return fmt.Sprintf("settings:%d: %s", p.Line, p.Text)
+	return i18n.Textf("settings:%d: %s", p.Line, p.Text)
 }
 
 // Settings are the settings of a file.
@@ -177,7 +182,7 @@ func Read(text string) (Settings, []Problem) {
 		}
 		problem := s.take(i+1, name, value)
 		if at := first[name]; at > 0 && problem == "" {
-			problem = fmt.Sprintf("%s is already set in line %d; the last line is used", name, at)
+			problem = i18n.Textf("%s is already set in line %d; the last line is used", name, at)
 		}
 		if problem != "" {
 			problems = append(problems, Problem{i + 1, problem})
@@ -198,7 +203,7 @@ func split(line string) (name, value string, said bool) {
 }
 
 // take stores the setting of one line. It returns a message if it is invalid.
-func (s *Settings) take(line int, name, value string) string {
+func (s *Settings) take(line int, name, value string) i18n.Text {
 	id, key := strings.CutPrefix(name, KeyOf)
 	id, leader := strings.CutPrefix(id, LeaderOf)
 	if key || leader {
@@ -209,14 +214,14 @@ func (s *Settings) take(line int, name, value string) string {
 	}
 	known, ok := find(name)
 	if !ok {
-		return fmt.Sprintf("unknown setting %q%s", name, meant(name, names()))
+		return withSuggestion(i18n.Textf("unknown setting %q", name), name, names())
 	}
 	word := strings.ToLower(value)
 	if on, err := scalar.Bool(value); err == nil && slices.Contains(known.words(), "off") {
 		word = map[bool]string{true: "on", false: "off"}[on]
 	}
 	if !slices.Contains(known.words(), word) {
-		return fmt.Sprintf("%s cannot be %q: use one of %s", name, value, strings.Join(known.words(), ", "))
+		return i18n.Textf("%s cannot be %q: use one of %s", name, value, strings.Join(known.words(), ", "))
 	}
 	s.Values[name] = word
 	return ""
@@ -230,15 +235,15 @@ func names() []string {
 	return append(all, KeyOf+"ACTION", LeaderOf+"ACTION")
 }
 
-// meant suggests similar names, or lists all of them if there are few.
-func meant(name string, known []string) string {
+// withSuggestion adds similar names to a problem, or all names if there are few.
+func withSuggestion(problem i18n.Text, name string, known []string) i18n.Text {
 	if found := near.Names(name, known); len(found) > 0 {
-		return "; did you mean " + strings.Join(found, ", ") + "?"
+		return i18n.Textf("%s; did you mean %s?", problem, strings.Join(found, ", "))
 	}
 	if len(known) > 12 {
-		return ""
+		return problem
 	}
-	return ": use one of " + strings.Join(known, ", ")
+	return i18n.Textf("%s: use one of %s", problem, strings.Join(known, ", "))
 }
 
 // Set changes a value in the text of a file: in the line of the setting, or in a new line at the end. The rest does

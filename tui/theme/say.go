@@ -1,37 +1,33 @@
 package theme
 
-import "github.com/roboconf/workbench/present/locale"
+import (
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
+)
 
-// Speaking returns the same theme with a translation; nil is English.
-func (t *Theme) Speaking(b *locale.Book) *Theme {
+// Speaking returns the same theme with another language.
+func (t *Theme) Speaking(lang diag.Language) *Theme {
 	c := *t
-	c.book = b
+	c.lang = lang
 	return &c
 }
 
-// Say translates a sentence of the program. The source code uses English everywhere; it is translated when it is
-// drawn. Other text does not change. A nil theme returns English.
-func (t *Theme) Say(english string) string {
-	return t.tongue().Say(english)
+// Language returns the language of the theme. That of a nil theme is English.
+func (t *Theme) Language() diag.Language {
+	if t == nil {
+		return diag.English
+	}
+	return t.lang
 }
 
-// SayWhole is Say for sentences of the run, which may quote others: it never returns one in two languages.
-func (t *Theme) SayWhole(english string) string { return t.tongue().Whole(english) }
+// Say returns a text in the language of the theme. With arguments, the text is a format.
+func (t *Theme) Say(text i18n.Text, args ...any) string {
+	return locale.In(t.Language(), text, args...)
+}
 
 // Colon returns the colon between two translated texts, with its blanks. French has one before it.
-func (t *Theme) Colon() string {
-	if t.tongue() != nil {
-		return " : "
-	}
-	return ": "
-}
+func (t *Theme) Colon() string { return t.Say(": ") }
 
 // Speaks reports whether two themes have the same language, so that a layout can be reused.
-func (t *Theme) Speaks(other *Theme) bool { return t.tongue() == other.tongue() }
-
-func (t *Theme) tongue() *locale.Book {
-	if t == nil {
-		return nil
-	}
-	return t.book
-}
+func (t *Theme) Speaks(other *Theme) bool { return t.Language() == other.Language() }

@@ -5,7 +5,7 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/model/diag"
 )
 
 // Role is the purpose of a text or a symbol, such as a warning.
@@ -60,7 +60,7 @@ type Theme struct {
 	styles [roles]cell.Style
 	glyphs *Glyphs
 	curly  bool
-	book   *locale.Book
+	lang   diag.Language
 }
 
 // Name returns the name of the theme, such as "dark".

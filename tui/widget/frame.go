@@ -4,18 +4,19 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
 // Tab is a title in the header of a pane. Drawing sets its columns.
 type Tab struct {
-	Title    string
+	Title    i18n.Text
 	Active   bool
 	From, To int
 }
 
 // Head draws the header of a pane, with its titles and a note on the right. It is bold if the pane has the focus.
-func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note string, focused bool) {
+func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note i18n.Text, focused bool) {
 	w, _ := g.Size()
 	rule, line, active := t.Glyphs().H, t.Style(theme.Border), t.Style(theme.Strong)
 	if focused {
@@ -39,9 +40,9 @@ func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note string, focused bool) {
 		x = g.Put(x, 0, " "+cell.Cut(t.Say(tabs[i].Title), max(0, w-x-3), t.Glyphs().Ellipsis)+" ", s)
 		tabs[i].To = x
 	}
-	note = t.Say(note)
-	if at := w - cell.Width(note) - 3; note != "" && at > x {
-		g.Put(at, 0, " "+note+" ", t.Style(theme.Muted))
+	said := t.Say(note)
+	if at := w - cell.Width(said) - 3; note != "" && at > x {
+		g.Put(at, 0, " "+said+" ", t.Style(theme.Muted))
 	}
 }
 
@@ -58,7 +59,7 @@ func firstTab(t *theme.Theme, tabs []Tab, w int) int {
 }
 
 // Box draws a border with a title, and returns the empty inner area.
-func Box(g *cell.Grid, t *theme.Theme, title string) *cell.Grid {
+func Box(g *cell.Grid, t *theme.Theme, title i18n.Text) *cell.Grid {
 	w, h := g.Size()
 	s, c := t.Style(theme.BorderFocused), t.Glyphs()
 	g.Clear()
@@ -77,11 +78,11 @@ func Box(g *cell.Grid, t *theme.Theme, title string) *cell.Grid {
 }
 
 // Empty draws the message of an empty pane: the reason, and a key to press.
-func Empty(g *cell.Grid, t *theme.Theme, reason, cure string) {
+func Empty(g *cell.Grid, t *theme.Theme, reason, cure i18n.Text) {
 	w, h := g.Size()
 	y := max(0, h/3-1)
 	for _, part := range []struct {
-		text string
+		text i18n.Text
 		role theme.Role
 	}{{reason, theme.Muted}, {cure, theme.Link}} {
 		for _, line := range cell.Wrap(t.Say(part.text), max(w-2, 1)) {

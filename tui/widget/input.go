@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -98,7 +99,7 @@ func (i *Input) after() string {
 }
 
 // Draw draws the field and returns the column of the cursor. hint is shown while the field is empty.
-func (i *Input) Draw(g *cell.Grid, t *theme.Theme, hint string) int {
+func (i *Input) Draw(g *cell.Grid, t *theme.Theme, hint i18n.Text) int {
 	w, _ := g.Size()
 	at := cell.Width(i.Text[:i.at])
 	if at < i.left {

@@ -8,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -32,7 +33,7 @@ func New() *Pane { return &Pane{} }
 func (p *Pane) ID() string { return "commands" }
 
 // Title returns "Commands".
-func (p *Pane) Title() string { return "Commands" }
+func (p *Pane) Title() i18n.Text { return "Commands" }
 
 // Update handles keys, the mouse and new commands. If the last command is selected, a new one becomes selected.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/vim"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
@@ -90,7 +91,7 @@ func (p *Pane) Inserting() bool {
 }
 
 // Title returns the name of the file.
-func (p *Pane) Title() string {
+func (p *Pane) Title() i18n.Text {
 	t := p.tab()
 	if t == nil {
 		return "Editor"
@@ -99,7 +100,7 @@ func (p *Pane) Title() string {
 }
 
 // State returns the position of the cursor.
-func (p *Pane) State() string {
+func (p *Pane) State() i18n.Text {
 	t := p.tab()
 	if t == nil {
 		return ""

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -61,7 +62,7 @@ func New(o Options) *Pane {
 func (p *Pane) ID() string { return "exercise" }
 
 // Title contains the number of the exercise.
-func (p *Pane) Title() string {
+func (p *Pane) Title() i18n.Text {
 	if p.o.Exercise == nil {
 		return "Exercise"
 	}

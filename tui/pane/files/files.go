@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/tui/pane"
@@ -45,7 +46,7 @@ func New() *Pane { return &Pane{folded: map[string]bool{}} }
 func (p *Pane) ID() string { return "files" }
 
 // Title returns the folder's name.
-func (p *Pane) Title() string { return "Files" }
+func (p *Pane) Title() i18n.Text { return "Files" }
 
 // Update handles keys, the mouse and new snapshots.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {

@@ -7,6 +7,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -48,7 +49,7 @@ func New() *Pane { return &Pane{} }
 func (p *Pane) ID() string { return "inspector" }
 
 // Title returns "Inspector".
-func (p *Pane) Title() string { return "Inspector" }
+func (p *Pane) Title() i18n.Text { return "Inspector" }
 
 // Update handles keys, the mouse and notices.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {

@@ -7,6 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -45,7 +46,7 @@ func New() *Pane { return &Pane{folded: map[string]bool{}} }
 func (p *Pane) ID() string { return "instances" }
 
 // Title returns "Instances".
-func (p *Pane) Title() string { return "Instances" }
+func (p *Pane) Title() i18n.Text { return "Instances" }
 
 // Update handles keys, the mouse and notices.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {

@@ -8,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
@@ -42,7 +43,7 @@ func (p *Pane) ID() string { return "logs" }
 func (p *Pane) Typing() bool { return p.typing }
 
 // Title includes the filter.
-func (p *Pane) Title() string {
+func (p *Pane) Title() i18n.Text {
 	title := "Logs"
 	if p.only && p.selected != "" {
 		title += " of " + p.selected
@@ -54,7 +55,7 @@ func (p *Pane) Title() string {
 }
 
 // Note returns the number of lines.
-func (p *Pane) Note() string {
+func (p *Pane) Note() i18n.Text {
 	switch {
 	case p.log == nil:
 		return ""

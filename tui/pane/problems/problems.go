@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -37,7 +38,7 @@ func New(lang diag.Language) *Pane { return &Pane{language: lang} }
 func (p *Pane) ID() string { return "problems" }
 
 // Title contains the number of problems.
-func (p *Pane) Title() string {
+func (p *Pane) Title() i18n.Text {
 	if p.snap == nil || len(p.snap.Problems) == 0 {
 		return "Problems"
 	}

@@ -7,9 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/present"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -39,7 +37,7 @@ func TestWaitingAndAddress(t *testing.T) {
 			Time: now, Statuses: []manager.Status{{Path: "/vm", Machine: true, State: state}},
 			Machines: map[string]live.Machine{"/vm": {Outlook: outlook}},
 		}})
-		return shown(p, theme.Plain().Speaking(locale.French()))
+		return shown(p, theme.Plain().Speaking(diag.French))
 	}
 	const want = "en attente de cloud-init : /vm 2m5s la console de /vm se termine par : | Address: none " +
 		"1 machine est en marche et facturée : /vm"
@@ -79,7 +77,7 @@ func TestEffectsComeFirst(t *testing.T) {
 		t.Error(text)
 	}
 	english := regexp.MustCompile(`\b(the|of|for|and|after|costs|GB|address|faults|times|is)\b`)
-	if text := shown(p, theme.Plain().Speaking(locale.French())); english.MatchString(text) {
+	if text := shown(p, theme.Plain().Speaking(diag.French)); english.MatchString(text) {
 		t.Error(text)
 	}
 }

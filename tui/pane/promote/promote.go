@@ -7,6 +7,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -89,7 +90,7 @@ func New() *Pane { return &Pane{} }
 func (p *Pane) ID() string { return "promote" }
 
 // Title returns "Promote".
-func (p *Pane) Title() string { return "Promote" }
+func (p *Pane) Title() i18n.Text { return "Promote" }
 
 // Update handles keys, the mouse and notices.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -48,7 +48,7 @@ func TestDriftInFrench(t *testing.T) {
 	p.Update(Opened{Destination: live.Destination{Title: "staging"}})
 	p.Update(Drifted{List: []live.Drift{{Path: "/vm", What: "machine", Want: "running", Has: "gone"}, {Path: "/db", What: "size", Want: "t3.large", Has: "t3.nano"}}})
 	g := cell.New(120, 20)
-	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(locale.French())})
+	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	for _, want := range []string{"Modifié par d'autres", "/vm : machine disparue ; attendu : en marche", "/db : taille t3.nano ; attendu : t3.large", "Appuyez sur d"} {
 		if text := g.Plain(); !strings.Contains(text, want) {
 			t.Errorf("want %q:\n%s", want, text)
@@ -64,7 +64,7 @@ func TestBrokenFilesInFrench(t *testing.T) {
 	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: err.Error()}, Planned: true})
 	p.Update(Looked{Err: err})
 	g := cell.New(80, 20)
-	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(locale.French())})
+	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	if text := g.Plain(); strings.Count(text, "problèmes graves") != 1 || strings.Contains(text, "severe") {
 		t.Errorf("the pane shows\n%s", text)
 	}
@@ -110,7 +110,7 @@ func TestRefusedPlan(t *testing.T) {
 			"create the application again from its files",
 	}}})
 	g := cell.New(80, 10)
-	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(locale.French())})
+	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	text := strings.Join(strings.Fields(g.Plain()), " ")
 	if !strings.Contains(text, "à partir de ses fichiers") || strings.Contains(text, "Entrée") || p.Actions()[0].Off == "" {
 		t.Errorf("Enter is off: %q\n%s", p.Actions()[0].Off, g.Plain())

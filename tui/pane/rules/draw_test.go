@@ -8,7 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/testing/golden"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -54,7 +54,7 @@ func TestDrawValuesAndAlarms(t *testing.T) {
 		theme *theme.Theme
 	}{
 		{120, 14, theme.Plain()},
-		{120, 10, theme.Plain().Speaking(locale.French())},
+		{120, 10, theme.Plain().Speaking(diag.French)},
 		{78, 5, theme.ASCII()},
 		{6, 1, theme.Plain()},
 	} {
@@ -80,7 +80,7 @@ func TestSelectionFollowsTheRule(t *testing.T) {
 
 func TestDrawRecordedRun(t *testing.T) {
 	for want, th := range map[string]*theme.Theme{
-		"state of rules": theme.Plain(), "état des règles": theme.Plain().Speaking(locale.French()),
+		"state of rules": theme.Plain(), "état des règles": theme.Plain().Speaking(diag.French),
 	} {
 		p, g := New(), cell.New(80, 8)
 		p.Update(pane.Running{View: &live.View{Record: "recovery"}})

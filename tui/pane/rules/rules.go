@@ -10,6 +10,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -34,10 +35,10 @@ func New() *Pane { return &Pane{} }
 func (p *Pane) ID() string { return "rules" }
 
 // Title returns "Rules".
-func (p *Pane) Title() string { return "Rules" }
+func (p *Pane) Title() i18n.Text { return "Rules" }
 
 // Note reports in the title that the rules are frozen, or that an alarm lasts.
-func (p *Pane) Note() string {
+func (p *Pane) Note() i18n.Text {
 	switch a := p.automation(); {
 	case a.Frozen:
 		return "frozen"

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -72,7 +73,7 @@ func TestEventsBeforePaths(t *testing.T) {
 	events.Add(trace.Entry{At: 9 * time.Second, Kind: trace.Recipe, Path: long, From: "start", To: trace.Began})
 	events.Add(trace.Entry{At: 16 * time.Second, Kind: trace.State, Path: "/app2", Text: "removed"})
 	g := cell.New(47, 2)
-	with(events).Draw(g, pane.Frame{Theme: theme.Plain().Speaking(locale.French())})
+	with(events).Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	if want := "  9.0s  …guestbook    recette start : début\n 16.0s  /app2       ○ supprimée"; g.Plain() != want {
 		t.Errorf("got\n%s\nwant\n%s", g.Plain(), want)
 	}

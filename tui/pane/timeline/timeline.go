@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
@@ -43,7 +44,7 @@ func (p *Pane) ID() string { return "timeline" }
 func (p *Pane) Typing() bool { return p.typing }
 
 // Title includes the filter.
-func (p *Pane) Title() string {
+func (p *Pane) Title() i18n.Text {
 	if p.filter != "" {
 		return fmt.Sprintf("Timeline /%s %d", p.filter, len(p.rows))
 	}
@@ -369,7 +370,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 	if e.Problem {
 		style = t.Style(theme.Severe)
 	}
-	if text := t.SayWhole(e.Text); text != word {
+	if text := t.Say(e.Text); text != word {
 		g.Put(x, y, cell.Cut(text, w-x, t.Glyphs().Ellipsis), style)
 	}
 	if p.inPast() && e.Seq > p.view.Past.Entry { // after the moment that is shown

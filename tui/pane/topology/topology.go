@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/diagram/scene"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -70,10 +71,10 @@ func (p *Pane) ID() string { return "topology" }
 func (p *Pane) Typing() bool { return p.typing }
 
 // Title returns "Topology".
-func (p *Pane) Title() string { return "Topology" }
+func (p *Pane) Title() i18n.Text { return "Topology" }
 
 // State returns the subject and the zoom.
-func (p *Pane) State() string {
+func (p *Pane) State() i18n.Text {
 	text := map[subject]string{instances: "instances", types: "components"}[p.subject]
 	text += map[diagram.Zoom]string{diagram.Machines: ", machines only", diagram.Names: "", diagram.Details: ", with details"}[p.zoom]
 	if p.focus != "" {
