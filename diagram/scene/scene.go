@@ -3,31 +3,34 @@ package scene
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 )
 
 // Instances returns the graph of the instances, nested as they are deployed and connected by their imports. IDs are
 // paths.
-func Instances(app *model.Application) diagram.Graph { return instancesOf(app, false) }
+func Instances(app *model.Application) diagram.Graph {
+	return instancesOf(app, false, i18n.Text.String)
+}
 
-func instancesOf(app *model.Application, bare bool) diagram.Graph {
+func instancesOf(app *model.Application, bare bool, say translator) diagram.Graph {
 	var g diagram.Graph
 	for path, i := range model.Walk(app.Instances) {
-		n := diagram.Node{ID: path, Parent: model.Parent(path), Name: i.Name, Kind: i.Component, Mark: true, Summary: count(i.Children)}
+		n := diagram.Node{ID: path, Parent: model.Parent(path), Name: i.Name, Kind: i.Component, Mark: true}
+		n.Summary = say(count(i.Children))
 		if c := app.Graph.Component(i.Component); c != nil {
 			n.Machine = app.Graph.IsMachine(c)
 		}
 		if c := app.Graph.Component(i.Component); c != nil && !bare {
 			exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
-			n.Lines = append(needs(app.Graph, c), gives(c.Name, exports)...)
+			n.Lines = append(needs(app.Graph, c, say), gives(c.Name, exports, say)...)
 			if consumers := model.Consumers(app.Graph, i); consumers != nil {
-				n.Lines = slices.Insert(n.Lines, 0, "only for "+strings.Join(consumers, ", "))
+				n.Lines = slices.Insert(n.Lines, 0, say(i18n.Textf("only for %s", strings.Join(consumers, ", "))))
 			}
 		}
 		g.Nodes = append(g.Nodes, n)
@@ -39,7 +42,7 @@ func instancesOf(app *model.Application, bare bool) diagram.Graph {
 }
 
 // count returns the summary of a container: the number of instances in it.
-func count(list []*model.Instance) string {
+func count(list []*model.Instance) i18n.Text {
 	n := 0
 	for range model.Walk(list) {
 		n++
@@ -47,11 +50,13 @@ func count(list []*model.Instance) string {
 	return inside(n)
 }
 
-func inside(n int) string { return fmt.Sprintf("%d inside", n) }
+func inside(n int) i18n.Text { return i18n.Textf("%d inside", n) }
 
 // Types returns the graph of the components, nested as they can be deployed and connected by their imports. IDs are
 // names. A component that can be deployed on several others is drawn in one of them, and lists the others.
-func Types(types *model.Graph) diagram.Graph {
+func Types(types *model.Graph) diagram.Graph { return typesOf(types, i18n.Text.String) }
+
+func typesOf(types *model.Graph, say translator) diagram.Graph {
 	var g diagram.Graph
 	parents := homes(types)
 	below := map[string]int{}
@@ -61,11 +66,9 @@ func Types(types *model.Graph) diagram.Graph {
 		}
 	}
 	for _, c := range types.Components() {
-		n := diagram.Node{
-			ID: c.Name, Parent: parents[c.Name], Name: c.Name, Kind: types.Installer(c),
-			Machine: types.IsMachine(c), Summary: inside(below[c.Name]),
-		}
-		n.Lines = append(kinds(types, c, parents[c.Name]), append(needs(types, c), gives(c.Name, types.Exports(c))...)...)
+		n := diagram.Node{ID: c.Name, Parent: parents[c.Name], Name: c.Name, Kind: types.Installer(c), Machine: types.IsMachine(c)}
+		n.Summary = say(inside(below[c.Name]))
+		n.Lines = slices.Concat(kinds(types, c, n.Parent, say), needs(types, c, say), gives(c.Name, types.Exports(c), say))
 		g.Nodes = append(g.Nodes, n)
 	}
 	for _, d := range bind.Dependencies(types) {
@@ -110,10 +113,10 @@ func within(home map[string]string, name, other string) bool {
 }
 
 // kinds returns what a component extends, and where else it can be deployed.
-func kinds(types *model.Graph, c *model.Component, home string) []string {
+func kinds(types *model.Graph, c *model.Component, home string, say translator) []string {
 	var out, also []string
 	if c.Extends.Name != "" {
-		out = append(out, "extends "+c.Extends.Name)
+		out = append(out, say(i18n.Textf("extends %s", c.Extends.Name)))
 	}
 	for _, a := range types.Ancestors(c) {
 		if a.Name != home && a.Name != c.Name {
@@ -121,13 +124,13 @@ func kinds(types *model.Graph, c *model.Component, home string) []string {
 		}
 	}
 	if len(also) > 0 {
-		out = append(out, "also in "+strings.Join(also, ", "))
+		out = append(out, say(i18n.Textf("also in %s", strings.Join(also, ", "))))
 	}
 	return out
 }
 
 // needs returns the imports, one line for each prefix.
-func needs(g *model.Graph, c *model.Component) []string {
+func needs(g *model.Graph, c *model.Component, say translator) []string {
 	type need struct {
 		names     []string
 		mandatory bool
@@ -150,17 +153,17 @@ func needs(g *model.Graph, c *model.Component) []string {
 	}
 	var out []string
 	for _, key := range order {
-		verb := "needs "
+		var format i18n.Text = "needs %s: %s"
 		if !byPrefix[key].mandatory {
-			verb = "can use "
+			format = "can use %s: %s"
 		}
-		out = append(out, verb+key+": "+strings.Join(byPrefix[key].names, ", "))
+		out = append(out, say(i18n.Textf(format, key, strings.Join(byPrefix[key].names, ", "))))
 	}
 	return out
 }
 
 // gives returns the exports, one line for each prefix. The prefix of the component itself is omitted.
-func gives(own string, exports []model.Variable) []string {
+func gives(own string, exports []model.Variable, say translator) []string {
 	byPrefix := map[string][]string{}
 	var order []string
 	for _, v := range exports {
@@ -175,11 +178,12 @@ func gives(own string, exports []model.Variable) []string {
 	}
 	var out []string
 	for _, prefix := range order {
-		title := "gives "
+		names := strings.Join(byPrefix[prefix], ", ")
+		line := i18n.Textf("gives %s", names)
 		if prefix != "" && prefix != own {
-			title += prefix + ": "
+			line = i18n.Textf("gives %s: %s", prefix, names)
 		}
-		out = append(out, title+strings.Join(byPrefix[prefix], ", "))
+		out = append(out, say(line))
 	}
 	return out
 }
@@ -238,17 +242,23 @@ func (k Key) Equal(o Key) bool {
 	return same && k.Types == o.Types && k.Bare == o.Bare && slices.Equal(k.Present, o.Present)
 }
 
-// Graph returns the graph.
-func (k Key) Graph() diagram.Graph {
+// translator finishes a text in the language of the user.
+type translator = func(i18n.Text) string
+
+// Graph returns the graph in English.
+func (k Key) Graph() diagram.Graph { return k.GraphIn(i18n.Text.String) }
+
+// GraphIn returns the graph with translated texts.
+func (k Key) GraphIn(say translator) diagram.Graph {
 	switch {
 	case k.Types:
-		return Types(k.App.Graph)
+		return typesOf(k.App.Graph, say)
 	case len(k.Present) == 0:
-		return instancesOf(k.App, k.Bare)
+		return instancesOf(k.App, k.Bare, say)
 	}
 	app := *k.App
 	app.Instances = Merge(k.Present, k.App.Instances)
-	g, tags := instancesOf(&app, k.Bare), map[string]string{}
+	g, tags := instancesOf(&app, k.Bare, say), map[string]string{}
 	for _, p := range k.Present {
 		if p.Tag != "" {
 			tags[p.Path] = p.Tag

@@ -3,7 +3,9 @@ package live
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
 // Destination is a place where an application can be deployed, with its requirements and the plan.
@@ -11,18 +13,18 @@ type Destination struct {
 	Lab string // name of the lab at this destination
 	// Environment is the environment of the application; "" for this host.
 	Environment string
-	Title       string
+	Title       i18n.Text
 	Needs       []api.Requirement
-	Steps       []string // in order, with the reasons; empty if everything is up to date
-	Remarks     int      // how many lines of Steps are no steps, such as those marked "!"
-	Rehearsal   []string // what a simulation says of the steps
-	Faults      []string // what it says of faults during them
-	Deployed    string   // description of an existing deployment; "" for none
-	Off         string   // why the steps are unknown
+	Steps       []planline.Line // in order, with the reasons; empty if everything is up to date
+	Remarks     int             // how many lines of Steps are no steps, such as those marked "!"
+	Rehearsal   []planline.Line // what a simulation says of the steps
+	Faults      []planline.Line // what it says of faults during them
+	Deployed    i18n.Text       // description of an existing deployment; "" for none
+	Off         i18n.Text       // why the steps are unknown
 	// Invalid is the error of Off if the files of an environment are wrong. Its findings have a translation.
 	Invalid error
 	// Unknown is why it is not known whether a deployment exists; "" if that is known.
-	Unknown string
+	Unknown i18n.Text
 	// Timeline and Conflict are those of the Plan.
 	Timeline api.Rehearsal
 	Conflict bool

@@ -5,28 +5,34 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/cell"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/theme"
 )
 
-var planLines = []string{
-	"1           change graph                    Db: exports",
-	"2  after 1  change recipes of Db            files changed",
-	"3  after 2  update files /vm/db             scripts/start.sh changed: used by its restart",
-	"4  after 2  restart /vm/db with new values  the value of Db.port changed",
+var planLines = []i18n.Text{
+	i18n.Textf("1           %s                    %s", i18n.Text("change graph"), i18n.Textf("%s: %s", "Db", i18n.Text("exports"))),
+	i18n.Textf("2  %s  %s            %s", after(1), i18n.Textf("change recipes of %s", "Db"), i18n.Text("files changed")),
+	i18n.Textf("3  %s  %s             %s", after(2), i18n.Textf("update files %s", "/vm/db"),
+		i18n.Textf("%s: used by its restart", i18n.Textf("%s changed", "scripts/start.sh"))),
+	i18n.Textf("4  %s  %s  %s", after(2), i18n.Textf("restart %s with new values", "/vm/db"),
+		i18n.Textf("the value of %s changed", "Db.port")),
 }
+
+func after(step int) i18n.Text { return i18n.Textf("after %d", step) }
 
 // The reasons of a plan start in one column, also if they are wrapped or translated.
 func TestPlanKeepsItsColumns(t *testing.T) {
 	for _, tt := range []struct {
-		book    *locale.Book
+		theme   *theme.Theme
 		reasons []string
 	}{
 		{nil, []string{"Db: exports", "files changed", "scripts/start.sh", "by its restart", "the value"}},
-		{locale.French(), []string{"Db : exports", "des fichiers ont", "modification de", "la valeur"}},
+		{theme.Plain().Speaking(diag.French), []string{"Db : exports", "des fichiers ont", "modification de", "la valeur"}},
 	} {
 		d := NewChoice(pane.Choose{Title: "Plan", Lines: planLines})
-		d.speak(tt.book.Say)
+		d.speak(tt.theme)
 		shown, columns := screen(d, 80, 24), map[int]bool{}
 		for _, reason := range tt.reasons {
 			before, _, found := strings.Cut(shown, reason)
@@ -35,7 +41,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 			}
 			columns[cell.Width(before[strings.LastIndexByte(before, '\n')+1:])] = true
 		}
-		if len(columns) != 1 || !strings.Contains(shown, "3  "+tt.book.Say("after 2")+"  ") {
+		if len(columns) != 1 || !strings.Contains(shown, "3  "+tt.theme.Say(after(2))+"  ") {
 			t.Errorf("the columns are not aligned:\n%s", shown)
 		}
 	}
@@ -43,7 +49,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 
 func TestWrappedColumnsFitAndLoseNothing(t *testing.T) {
 	letters := func(s string) string { return strings.Join(strings.Fields(s), "") }
-	for _, line := range append([]string{"  an indented line", "! a use  its key", "a  b  c  d"}, planLines...) {
+	for _, line := range append([]string{"  an indented line", "! a use  its key", "a  b  c  d"}, i18n.Strings(planLines)...) {
 		for w := 4; w < 90; w++ {
 			lines := wrapColumns(line, w)
 			for _, l := range lines {

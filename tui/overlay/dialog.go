@@ -178,7 +178,7 @@ func (d *Dialog) drawLines(in *cell.Grid, t *theme.Theme) int {
 		in.Put(1, y, cell.Cut(l, w-2, t.Glyphs().Ellipsis), t.Style(theme.Text))
 	}
 	if more := len(d.lines) - d.room; more > 0 {
-		in.Put(1, d.room, t.Say(i18n.Textf("%d more: PgUp, PgDn", more)), t.Style(theme.Muted))
+		in.Put(1, d.room, t.Say("%d more: PgUp, PgDn", more), t.Style(theme.Muted))
 	}
 	return d.room + 1
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -36,7 +37,7 @@ func typed(o Overlay, text string) {
 
 // says returns a function whose intent shows a text, so that tests can see which option was chosen.
 func says(what string) func() []pane.Intent {
-	return func() []pane.Intent { return []pane.Intent{pane.Tell{Text: what}} }
+	return func() []pane.Intent { return []pane.Intent{pane.Tell{Text: i18n.Raw(what)}} }
 }
 
 func told(intents []pane.Intent) string {
@@ -44,7 +45,7 @@ func told(intents []pane.Intent) string {
 	for _, i := range intents {
 		switch i := i.(type) {
 		case pane.Tell:
-			all = append(all, i.Text)
+			all = append(all, i.Text.String())
 		case pane.Copy:
 			all = append(all, "copied "+i.Text)
 		}
@@ -66,7 +67,7 @@ func screen(o Overlay, w, h int) string {
 
 func sources() []Source {
 	item := func(title, detail, key, off string) Item {
-		return Item{Title: title, Detail: detail, Key: key, Off: off, Do: says("did " + title)}
+		return Item{Title: i18n.Raw(title), Detail: i18n.Raw(detail), Key: key, Off: i18n.Raw(off), Do: says("did " + title)}
 	}
 	fixed := func(items ...Item) func(string) []Item { return func(string) []Item { return items } }
 	return []Source{
@@ -147,7 +148,7 @@ func TestPaletteTakesPastesAndTheMouse(t *testing.T) {
 func TestPaletteScrolls(t *testing.T) {
 	var many []Item
 	for i := range 200 {
-		many = append(many, Item{Title: fmt.Sprintf("item %03d", i), Do: says("x")})
+		many = append(many, Item{Title: i18n.Raw(fmt.Sprintf("item %03d", i)), Do: says("x")})
 	}
 	p := NewPalette([]Source{{Items: func(string) []Item { return many }}}, "")
 	screen(p, 80, 24)
@@ -175,7 +176,7 @@ func TestConfirmIsNoByDefault(t *testing.T) {
 		{[]string{"down", "enter"}, "did it"},
 		{[]string{"down", "up", "enter"}, ""},
 	} {
-		c := NewConfirm(pane.Confirm{Title: "Apply?", Lines: []string{"remove /front"}, Then: says("did it")})
+		c := NewConfirm(pane.Confirm{Title: "Apply?", Lines: []i18n.Text{"remove /front"}, Then: says("did it")})
 		intents, done := keys(c, tt.keys...)
 		if told(intents) != tt.want || !done {
 			t.Errorf("%v: %q, over %v; want %q", tt.keys, told(intents), done, tt.want)
@@ -201,7 +202,10 @@ func TestChoiceKeepsWhatCannotBeChosen(t *testing.T) {
 	if intents, done := keys(c, "1"); told(intents) != "renamed" || !done {
 		t.Errorf("%q, over %v", told(intents), done)
 	}
-	c = NewChoice(pane.Choose{Title: "Quick fix", Lines: []string{"one", "two"}, Options: []pane.Action{{Title: "A", Do: says("a")}, {Title: "B", Do: says("b")}}})
+	c = NewChoice(pane.Choose{
+		Title: "Quick fix", Lines: []i18n.Text{"one", "two"},
+		Options: []pane.Action{{Title: "A", Do: says("a")}, {Title: "B", Do: says("b")}},
+	})
 	screen(c, 60, 12)
 	// border, two lines, an empty line, A, B
 	if intents, done := c.Update(tea.MouseClickMsg{X: 3, Y: 5, Button: tea.MouseLeft}); told(intents) != "b" || !done {
@@ -293,7 +297,7 @@ func TestHelpTellsTheTruth(t *testing.T) {
 func TestPageScrollsCopiesCloses(t *testing.T) {
 	var lines []Line
 	for i := range 60 {
-		lines = append(lines, Line{Key: "k", Text: fmt.Sprintf("line %02d", i)})
+		lines = append(lines, Line{Key: "k", Text: i18n.Raw(fmt.Sprintf("line %02d", i))})
 	}
 	for _, key := range []string{"esc", "q", "enter", "f1"} {
 		if _, done := keys(NewPage("Help", lines), key); !done {
@@ -331,7 +335,7 @@ func leader() *Leader {
 	for _, a := range []struct{ key, title, off string }{
 		{"1", "Design", ""}, {"2", "Run", ""}, {"space", "Pause", "nothing is running"}, {"+", "Faster", "nothing is running"}, {"q", "Quit", ""}, {"w", "A title that is much too long for it", ""},
 	} {
-		actions = append(actions, pane.Action{Key: a.key, Title: a.title, Off: a.off, Do: says(a.title)})
+		actions = append(actions, pane.Action{Key: a.key, Title: i18n.Raw(a.title), Off: i18n.Raw(a.off), Do: says(a.title)})
 	}
 	return NewLeader(actions)
 }
@@ -358,12 +362,18 @@ func TestScreens(t *testing.T) {
 		return map[string]Overlay{
 			"palette": palette,
 			"nothing": NewPalette(sources(), "zzz"),
-			"confirm": NewConfirm(pane.Confirm{Title: "Apply the difference to the run?", Lines: []string{"1  undeploy and remove /front/haproxy", "2  add /app3"}, Then: says("")}),
-			"name":    NewConfirm(pane.Confirm{Title: "Do this in staging? 1 step", Lines: []string{"- undeploy /app3  not in the files"}, Name: "staging"}),
-			"prompt":  NewPrompt(pane.Ask{Title: "Add a copy of /app", Hint: "name", Text: "app3"}),
-			"empty":   NewPrompt(pane.Ask{Title: "Open a folder", Hint: "its path"}),
-			"help":    Help(contexts()),
-			"leader":  leader(),
+			"confirm": NewConfirm(pane.Confirm{
+				Title: "Apply the difference to the run?", Lines: []i18n.Text{"1  undeploy and remove /front/haproxy", "2  add /app3"},
+				Then: says(""),
+			}),
+			"name": NewConfirm(pane.Confirm{
+				Title: "Do this in staging? 1 step", Lines: []i18n.Text{"- undeploy /app3  not in the files"},
+				Name: "staging",
+			}),
+			"prompt": NewPrompt(pane.Ask{Title: "Add a copy of /app", Hint: "name", Text: "app3"}),
+			"empty":  NewPrompt(pane.Ask{Title: "Open a folder", Hint: "its path"}),
+			"help":   Help(contexts()),
+			"leader": leader(),
 			"why": NewPage("Why is /app/guestbook so?", []Line{
 				{Text: "/app/guestbook is unresolved."}, {Text: "It waits for MySQL, which /back/mysql could give once it is started, and for nothing else at all, as far as anybody can see."}, {Text: "→ start /back/mysql", Heading: true},
 			}),
@@ -383,8 +393,11 @@ func TestLayersFitEverywhere(t *testing.T) {
 	for w := 0; w < 100; w += 7 {
 		for h := 0; h < 40; h += 3 {
 			for _, o := range []Overlay{
-				NewPalette(sources(), ">"), NewConfirm(pane.Confirm{Title: "Sure?", Lines: []string{"a", "b"}, Then: says("")}), NewPrompt(pane.Ask{Title: "Name"}),
-				NewConfirm(pane.Confirm{Title: "Sure?", Lines: []string{"a", "b"}, Name: "staging"}), Help(contexts()), leader(),
+				NewPalette(sources(), ">"), NewConfirm(pane.Confirm{
+					Title: "Sure?", Lines: []i18n.Text{"a", "b"},
+					Then: says(""),
+				}), NewPrompt(pane.Ask{Title: "Name"}),
+				NewConfirm(pane.Confirm{Title: "Sure?", Lines: []i18n.Text{"a", "b"}, Name: "staging"}), Help(contexts()), leader(),
 				NewPreview(pane.Preview{Title: "Changes", Sights: []pane.Sight{{Title: "a", Rows: func() []text.Row { return nil }}}}),
 			} {
 				for _, key := range []string{"", "down", "pgdown", "j", "up"} {
@@ -442,7 +455,7 @@ func TestKeyName(t *testing.T) {
 	for key, want := range map[string]string{
 		"ctrl+p": "^P", "f5": "F5", "shift+f5": "Shift+F5", "enter": "Enter", "a": "a", "/": "/", "ctrl+space": "^Space", "ctrl+pgdown": "^PgDown", "pgup": "PgUp", "shift+tab": "Shift+Tab", "é": "é", "": "",
 	} {
-		if got := KeyName(key); got != want {
+		if got := KeyName(key); got.String() != want {
 			t.Errorf("%s is called %q, want %q", key, got, want)
 		}
 	}

@@ -1,7 +1,7 @@
 package pane
 
 import (
-	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -18,7 +18,7 @@ type Look struct {
 // LookOf returns the look of a state.
 func LookOf(t *theme.Theme, s lifecycle.State) Look {
 	g := t.Glyphs()
-	look := Look{g.NotDeployed, t.Say(s.Word()), theme.StateNotDeployed}
+	look := Look{g.NotDeployed, t.Say(s.Words()), theme.StateNotDeployed}
 	switch s {
 	case lifecycle.Deploying, lifecycle.Starting, lifecycle.Stopping, lifecycle.Undeploying:
 		look.Glyph, look.Role = g.Moving, theme.StateMoving
@@ -39,7 +39,7 @@ func LookOf(t *theme.Theme, s lifecycle.State) Look {
 // LookAt returns the look of an instance. If its machine is unreachable, the last known state is not shown.
 func LookAt(t *theme.Theme, s manager.Status) Look {
 	look, g := LookOf(t, s.State), t.Glyphs()
-	look.Word = t.Say(explain.Word(s).String())
+	look.Word = t.Say(i18n.Pending(explain.Word(s)))
 	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
 		look.Glyph, look.Role = g.Unsure, theme.StateUnresolved
@@ -59,7 +59,7 @@ func LookAt(t *theme.Theme, s manager.Status) Look {
 
 // Reason returns why an instance is in its state now, in the language of a theme; "" if there is nothing to say.
 func Reason(t *theme.Theme, p *explain.Present, s manager.Status) string {
-	return sanitize.Plain(t.Say(p.Summary(s).Reason().String()))
+	return t.SayPlain(p.Summary(s).Reason())
 }
 
 // Works reports whether an instance is started and reachable, and has not failed.

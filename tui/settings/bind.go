@@ -121,7 +121,8 @@ func (k Keys) clash(actions []Action, wishes []Wish) (Wish, i18n.Text) {
 					if other == w.ID {
 						other = b.ID
 					}
-					return w, i18n.Textf("%s cannot be the key of %s: it is already the key of %s; change that one first", w.Key, w.ID, other)
+					return w, i18n.Textf("%s cannot be the key of %s: it is already the key of %s; change that one first",
+						w.Key, w.ID, other)
 				}
 			}
 		}

@@ -2,6 +2,7 @@ package theme
 
 import (
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 )
@@ -25,6 +26,9 @@ func (t *Theme) Language() diag.Language {
 func (t *Theme) Say(text i18n.Text, args ...any) string {
 	return locale.In(t.Language(), text, args...)
 }
+
+// SayPlain is Say for a text that may quote other programs: it removes control sequences.
+func (t *Theme) SayPlain(text i18n.Text) string { return sanitize.Plain(t.Say(text)) }
 
 // Colon returns the colon between two translated texts, with its blanks. French has one before it.
 func (t *Theme) Colon() string { return t.Say(": ") }

@@ -15,7 +15,10 @@ import (
 )
 
 // Ran is an action of the user with the equivalent shell command.
-type Ran struct{ Title, Line string }
+type Ran struct {
+	Title i18n.Text
+	Line  string
+}
 
 // most is the maximum number of commands.
 const most = 1000
@@ -64,7 +67,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 
 // Actions returns the actions that copy commands.
 func (p *Pane) Actions() []pane.Action {
-	none := ""
+	var none i18n.Text
 	if len(p.ran) == 0 {
 		none = "there are no commands yet"
 	}
@@ -73,7 +76,7 @@ func (p *Pane) Actions() []pane.Action {
 			return []pane.Intent{pane.Copy{Text: p.ran[p.list.At].Line}}
 		}},
 		{ID: "commands.read", Key: "v", Title: "Show the full command", Off: none, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Read{Title: p.ran[p.list.At].Title, Text: p.ran[p.list.At].Line}}
+			return []pane.Intent{pane.Read{Title: p.ran[p.list.At].Title, Text: i18n.Raw(p.ran[p.list.At].Line)}}
 		}},
 		{ID: "commands.script", Key: "a", Title: "Copy all as a script", Off: none, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Copy{Text: p.script()}}

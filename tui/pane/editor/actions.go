@@ -1,13 +1,13 @@
 package editor
 
 import (
-	"fmt"
 	"path"
 	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/vim"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -30,7 +30,7 @@ func (p *Pane) Actions() []pane.Action {
 }
 
 // noFile is the reason why most actions are disabled when no file is open.
-const noFile = "no file is open: ^O opens one"
+const noFile i18n.Text = "no file is open: ^O opens one"
 
 func (p *Pane) fileActions() []pane.Action {
 	t := p.tab()
@@ -71,7 +71,7 @@ func (p *Pane) fileActions() []pane.Action {
 	return acts
 }
 
-func when(cond bool, reason string) string {
+func when(cond bool, reason i18n.Text) i18n.Text {
 	if cond {
 		return reason
 	}
@@ -79,7 +79,7 @@ func when(cond bool, reason string) string {
 }
 
 // writing returns the reason why the text cannot be changed; "" if it can.
-func (p *Pane) writing() string {
+func (p *Pane) writing() i18n.Text {
 	t := p.tab()
 	if t == nil {
 		return noFile
@@ -93,7 +93,7 @@ func (p *Pane) textActions() []pane.Action {
 	if fix == "" && p.fixTitles() == nil {
 		fix = "there is no quick fix for this line"
 	}
-	edit := func(id, key, title string, do func(*text.Buffer) bool) pane.Action {
+	edit := func(id, key string, title i18n.Text, do func(*text.Buffer) bool) pane.Action {
 		return pane.Action{ID: "editor." + id, Key: key, Title: title, Off: off, Do: func() []pane.Intent {
 			return p.change(func(b *text.Buffer) { do(b) })
 		}}
@@ -160,11 +160,12 @@ func (p *Pane) askLine() []pane.Intent {
 	}
 	lines := t.buf.Text().Lines()
 	return []pane.Intent{pane.Ask{
-		Title: "Go to line", Hint: fmt.Sprintf("line of %s, 1 to %d, or line:column", path.Base(t.file), lines),
+		Title: "Go to line", Hint: i18n.Textf("line of %s, 1 to %d, or line:column", path.Base(t.file), lines),
 		Then: func(answer string) []pane.Intent {
 			at, ok := parsePosition(answer)
 			if !ok {
-				return []pane.Intent{pane.Tell{Text: fmt.Sprintf("%q is not a line: enter a number from 1 to %d.", answer, lines), Problem: true}}
+				problem := i18n.Textf("%q is not a line: enter a number from 1 to %d.", answer, lines)
+				return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
 			}
 			return p.act(func(t *tab) { t.buf.SetCursors(text.At(t.buf.Text().Offset(at))) })
 		},

@@ -1,9 +1,8 @@
 package editor
 
 import (
-	"fmt"
-
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -11,28 +10,28 @@ import (
 // cursorActions returns the actions for several cursors.
 func (p *Pane) cursorActions() []pane.Action {
 	none := when(p.tab() == nil, noFile)
-	below := func(id, title, why string, do func(*text.Buffer) bool) pane.Action {
+	below := func(id string, title, why i18n.Text, do func(*text.Buffer) bool) pane.Action {
 		return pane.Action{ID: "editor." + id, Title: title, Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) string { return when(!do(b), why) })
+			return p.cursors(func(b *text.Buffer) i18n.Text { return when(!do(b), why) })
 		}}
 	}
 	acts := []pane.Action{
 		{ID: "editor.next-same", Key: "ctrl+d", Title: "Select the word, then its next occurrence", Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) string {
+			return p.cursors(func(b *text.Buffer) i18n.Text {
 				at, ok := b.AddNext()
 				p.tab().seek = at
 				return when(!ok, "every occurrence is selected")
 			})
 		}},
 		{ID: "editor.all-same", Title: "Select every occurrence of the word", Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) string { return fmt.Sprintf("%d selected; Esc: single cursor", b.AddAll()) })
+			return p.cursors(func(b *text.Buffer) i18n.Text { return i18n.Textf("%d selected; Esc: single cursor", b.AddAll()) })
 		}},
 		below("cursor-above", "Add a cursor above", "there is no line above", (*text.Buffer).AddAbove),
 		below("cursor-below", "Add a cursor below", "there is no line below", (*text.Buffer).AddBelow),
 	}
 	if p.several() && p.pending() == nil {
 		acts = append(acts, pane.Action{ID: "editor.one-cursor", Key: "esc", Title: "Single cursor", Do: func() []pane.Intent {
-			return append(p.cursors(func(b *text.Buffer) string { b.Single(); return "" }), pane.Taken{})
+			return append(p.cursors(func(b *text.Buffer) i18n.Text { b.Single(); return "" }), pane.Taken{})
 		}})
 	}
 	return acts
@@ -42,8 +41,8 @@ func (p *Pane) cursorActions() []pane.Action {
 func (p *Pane) several() bool { return p.tab() != nil && len(p.tab().buf.Cursors()) > 1 }
 
 // cursors changes the cursors, and shows the returned message unless it is "".
-func (p *Pane) cursors(do func(*text.Buffer) string) []pane.Intent {
-	progress := ""
+func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
+	var progress i18n.Text
 	intents := p.act(func(t *tab) { progress = do(t.buf) })
 	if progress != "" {
 		intents = append(intents, pane.Tell{Text: progress})

@@ -12,7 +12,7 @@ func TestSeveralCursors(t *testing.T) {
 	d := drive(t, 60, 12)
 	d.open("notes.txt", "one two\ntwo one\none\n")
 	d.keys("ctrl+d", "ctrl+d", "ctrl+d")
-	if s := d.p.State(); !strings.Contains(s, "3 cursors") {
+	if s := d.p.State(); !strings.Contains(s.String(), "3 cursors") {
 		t.Errorf("state %q", s)
 	}
 	d.typed("1")
@@ -66,7 +66,7 @@ func TestEarlierTexts(t *testing.T) {
 	list := last[pane.Preview](d)
 	var got []string
 	for _, s := range list.Sights {
-		got = append(got, s.Title+"|"+s.Detail)
+		got = append(got, s.Title.String()+"|"+s.Detail.String())
 	}
 	if want := `12:00:00,  3 min ago|typed "# lost"  (undone)` + "\n" + `at the beginning  |when opened`; strings.Join(got, "\n") != want {
 		t.Fatalf("got\n%s", strings.Join(got, "\n"))

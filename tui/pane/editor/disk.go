@@ -5,6 +5,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -19,7 +20,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		p.gone([]string{c.File})
 		return nil
 	case t.readOnly != "":
-		if t.readOnly == p.snap.Packaged(c.File).String() { // it was upgraded
+		if t.readOnly == i18n.Pending(p.snap.Packaged(c.File)) { // it was upgraded
 			t.buf.Become(c.Text)
 		}
 		return nil
@@ -29,10 +30,11 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 	switch {
 	case c.Removed && !c.Dirty:
 		t.versions.prefer(t.buf)
-		return []pane.Intent{pane.Tell{Text: name + " was deleted on disk. Its text is still open here; to write it again, edit it and press ^S.", Problem: true}}
+		problem := i18n.Textf("%s was deleted on disk. Its text is still open here; to write it again, edit it and press ^S.", name)
+		return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
 	case c.Removed:
 		t.theirs = &c
-		return []pane.Intent{pane.Tell{Text: name + " was deleted on disk; your unsaved changes are kept.", Problem: true}}
+		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s was deleted on disk; your unsaved changes are kept.", name), Problem: true}}
 	case mine == c.Text:
 		t.theirs = nil
 		t.versions.take(t.buf)
@@ -44,21 +46,24 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		if p.index(c.File) < 0 {
 			return nil
 		}
-		return []pane.Intent{pane.Tell{Text: name + " changed on disk and was reloaded."}}
+		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s changed on disk and was reloaded.", name)}}
 	}
 	merged := text.Merge(c.Base, mine, c.Text)
 	if merged.Conflicts > 0 {
 		t.theirs = &c
 		return []pane.Intent{
 			pane.Rebased{File: c.File, Base: c.Base},
-			pane.Tell{Text: name + " changed on disk, in the same lines as here. Your text is kept; press Esc to choose.", Problem: true},
+			pane.Tell{
+				Text:    i18n.Textf("%s changed on disk, in the same lines as here. Your text is kept; press Esc to choose.", name),
+				Problem: true,
+			},
 		}
 	}
-	return p.settle(t, c, merged.Text, name+" changed on disk; both changes were merged. ^Z undoes it.")
+	return p.settle(t, c, merged.Text, i18n.Textf("%s changed on disk; both changes were merged. ^Z undoes it.", name))
 }
 
 // settle sets the text after a change on disk.
-func (p *Pane) settle(t *tab, c workspace.Change, now, progress string) []pane.Intent {
+func (p *Pane) settle(t *tab, c workspace.Change, now string, progress i18n.Text) []pane.Intent {
 	t.theirs = nil
 	p.choose = false
 	t.buf.Become(now)
@@ -125,7 +130,7 @@ func (p *Pane) compare() []pane.Intent {
 	}
 	p.choose = false
 	mine := t.buf.String()
-	sight := func(title, detail, from, to string, take func() []pane.Intent) pane.Sight {
+	sight := func(title, detail i18n.Text, from, to string, take func() []pane.Intent) pane.Sight {
 		return pane.Sight{
 			Title: title, Detail: detail, Rows: func() []text.Row { return text.Compare(from, to, 3) },
 			Take: func() []pane.Intent {
@@ -137,7 +142,7 @@ func (p *Pane) compare() []pane.Intent {
 		}
 	}
 	return []pane.Intent{pane.Preview{
-		Title: "Changed on disk: " + path.Base(t.file), Hint: "You and another program changed the same lines.",
+		Title: i18n.Textf("Changed on disk: %s", path.Base(t.file)), Hint: "You and another program changed the same lines.",
 		Sights: []pane.Sight{
 			sight("Merge with conflict markers", "both versions of each conflict", mine, text.Merge(c.Base, mine, c.Text).Text, p.mergeMarked),
 			sight("Use the version on disk", "how your text changes", mine, c.Text, p.takeTheirs),

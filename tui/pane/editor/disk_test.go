@@ -22,7 +22,7 @@ func TestChangedOnDisk(t *testing.T) {
 	d.open(graph, "one\ntwo\nthree\n")
 	d.keys("down", "down")
 	d.send(disk(workspace.Change{File: graph, Text: "zero\none\ntwo\nthree\n", Base: "one\ntwo\nthree\n"}))
-	if d.text() != "zero\none\ntwo\nthree\n" || d.p.State() != "Ln 4 Col 1" {
+	if d.text() != "zero\none\ntwo\nthree\n" || d.p.State().String() != "Ln 4 Col 1" {
 		t.Errorf("%q, %s: the new text, the cursor in the same line", d.text(), d.p.State())
 	}
 	d.heard("changed on disk")

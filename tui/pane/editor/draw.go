@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/vim"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
@@ -87,8 +88,8 @@ func (p *Pane) inSight(t *tab, rows int) bool {
 // drawEmpty explains how to open a file.
 func (p *Pane) drawEmpty(f *frame) {
 	w, h := f.g.Size()
-	for i, line := range []string{"No file is open.", "Press ^O to open one."} {
-		line = cell.Cut(f.Theme.Say(line), w, f.Theme.Glyphs().Ellipsis)
+	for i, text := range []i18n.Text{"No file is open.", "Press ^O to open one."} {
+		line := cell.Cut(f.Theme.Say(text), w, f.Theme.Glyphs().Ellipsis)
 		f.g.Put((w-cell.Width(line))/2, max(0, h/2-1)+i, line, f.style(theme.Muted))
 	}
 }
@@ -258,7 +259,7 @@ func (p *Pane) drawFoot(f *frame, top int) int {
 	}
 	lines := atMost(cell.Wrap(d.Message(p.options.Language), max(10, w-3)), 3, f.Theme.Glyphs().Ellipsis)
 	if titles := p.fixTitles(); len(titles) > 0 {
-		lines = append(lines, f.Theme.Say("F7: "+titles[0]))
+		lines = append(lines, f.Theme.Say("F7: %s", titles[0]))
 	}
 	if bottom-len(lines) < top+3 {
 		lines = lines[:max(0, min(len(lines), bottom-top-3))]
@@ -285,21 +286,22 @@ func atMost(lines []string, n int, more string) []string {
 }
 
 // question returns the question about a change on disk.
-func (p *Pane) question() string {
-	what, keys := "Changed on disk", []string{"[t]ake theirs", "[m]erge", "[c]ompare", "Esc: later"}
-	if p.pending().Removed {
-		what, keys = "Deleted on disk", []string{"[t]ake theirs", "Esc: later"}
+func (p *Pane) question() i18n.Text {
+	switch removed := p.pending().Removed; {
+	case removed && p.choose:
+		return "Deleted on disk: [k]eep mine  [t]ake theirs  Esc: later"
+	case removed:
+		return "Deleted on disk; your text is kept here.  Esc: choose"
+	case p.choose:
+		return "Changed on disk: [k]eep mine  [t]ake theirs  [m]erge  [c]ompare  Esc: later"
 	}
-	if p.choose {
-		return what + ": [k]eep mine  " + strings.Join(keys, "  ")
-	}
-	return what + "; your text is kept here.  Esc: choose"
+	return "Changed on disk; your text is kept here.  Esc: choose"
 }
 
 // bars draws a text in up to three rows above bottom, and returns the first of them.
-func (f *frame) bars(top, bottom int, r theme.Role, s string) int {
+func (f *frame) bars(top, bottom int, r theme.Role, text i18n.Text) int {
 	w, _ := f.g.Size()
-	s = f.Theme.Say(s)
+	s := f.Theme.Say(text)
 	lines := []string{s}
 	if cell.Width(s) > w-1 {
 		lines = atMost(cell.Wrap(s, max(10, w-2)), min(3, bottom-1-top), f.Theme.Glyphs().Ellipsis)
@@ -336,11 +338,11 @@ func (f *finder) draw(p *Pane, fr *frame, y int) {
 	if f.cases {
 		letters = "^L Aa!"
 	}
-	hint := "  " + letters + "  Enter next  F3  Esc"
+	hint := fr.Theme.Say("  %s  Enter next  F3  Esc", letters)
 	if f.replacing {
-		hint = "  " + letters + "  Tab field  ^R all  Esc"
+		hint = fr.Theme.Say("  %s  Tab field  ^R all  Esc", letters)
 	}
-	if hint = fr.Theme.Say(hint); x+cell.Width(hint) <= w {
+	if x+cell.Width(hint) <= w {
 		fr.g.Put(x, y, hint, fr.Theme.On(fr.style(theme.Muted), theme.CursorLine))
 	}
 }

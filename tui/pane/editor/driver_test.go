@@ -84,7 +84,7 @@ func (d *driver) take(intents []pane.Intent) {
 			d.saved[i.File] = d.texts[i.File]
 			d.snapshot()
 		case pane.Tell:
-			d.told = append(d.told, i.Text)
+			d.told = append(d.told, i.Text.String())
 		case pane.Cure:
 			for _, e := range i.Fix.Edits {
 				text := d.texts[e.Place.File]

@@ -77,7 +77,7 @@ func TestTyping(t *testing.T) {
 	d.keys("ctrl+/")
 	d.keys("shift+down", "tab", "shift+tab", "ctrl+a", "backspace")
 	d.want("")
-	if s := d.p.State(); s != "Ln 1 Col 1" {
+	if s := d.p.State(); s.String() != "Ln 1 Col 1" {
 		t.Errorf("state %q", s)
 	}
 }
@@ -105,7 +105,7 @@ func TestSaving(t *testing.T) {
 	d.keys("ctrl+s")
 	d.heard("everything is saved")
 	d.typed("x")
-	if s := d.p.State(); !strings.Contains(s, "unsaved") {
+	if s := d.p.State(); !strings.Contains(s.String(), "unsaved") {
 		t.Errorf("state %q", s)
 	}
 	d.keys("ctrl+s")
@@ -163,7 +163,7 @@ func TestGoToLine(t *testing.T) {
 	ask := last[pane.Ask](d)
 	d.take(ask.Then("250:3"))
 	d.draw()
-	if s := d.p.State(); s != "Ln 250 Col 3" {
+	if s := d.p.State(); s.String() != "Ln 250 Col 3" {
 		t.Errorf("state %q", s)
 	}
 	d.sees("250 li█e")
@@ -175,7 +175,7 @@ func TestScrolling(t *testing.T) {
 	d := drive(t, 40, 10)
 	d.open("notes.txt", strings.Repeat("line\n", 100)+strings.Repeat("wide ", 40)+"end\n")
 	d.keys("pgdown", "pgdown")
-	if s := d.p.State(); s != "Ln 17 Col 1" {
+	if s := d.p.State(); s.String() != "Ln 17 Col 1" {
 		t.Errorf("state %q", s)
 	}
 	d.keys("pgup", "pgup")
@@ -237,7 +237,7 @@ func TestMouse(t *testing.T) {
 	click(1, 1, 0) // in the gutter
 	d.selects("\tthree four\n")
 	click(30, 7, 0)
-	if s := d.p.State(); s != "Ln 4 Col 1" {
+	if s := d.p.State(); s.String() != "Ln 4 Col 1" {
 		t.Errorf("below the text: %q", s)
 	}
 }
@@ -247,7 +247,7 @@ func TestFilesInTabs(t *testing.T) {
 	d.open("a.graph", "A {\n}\n")
 	d.open("b.graph", "B {\n}\n")
 	d.typed("x")
-	if d.p.Title() != "b.graph" {
+	if d.p.Title().String() != "b.graph" {
 		t.Errorf("title %q", d.p.Title())
 	}
 	d.keys("ctrl+pgup")
@@ -286,7 +286,7 @@ func TestShowGoesToAPlace(t *testing.T) {
 	text := strings.Repeat("line\n", 200)
 	d.open(graph, text)
 	d.send(pane.Show{File: graph, Text: "ignored: the editor keeps its own", Span: source.Span{Start: 501, End: 503}})
-	if s := d.p.State(); s != "Ln 101 Col 2" || d.text() != text {
+	if s := d.p.State(); s.String() != "Ln 101 Col 2" || d.text() != text {
 		t.Errorf("state %q", s)
 	}
 	d.sees("101 l█ne")

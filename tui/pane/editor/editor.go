@@ -2,7 +2,6 @@
 package editor
 
 import (
-	"fmt"
 	"path"
 	"strings"
 	"time"
@@ -66,7 +65,7 @@ func New(o Options) *Pane {
 type tab struct {
 	file     string
 	buf      *text.Buffer
-	readOnly string            // why the text cannot be changed
+	readOnly i18n.Text         // why the text cannot be changed
 	top      int               // first visible line
 	skip     int               // number of its rows above the window, if lines are wrapped
 	left     int               // first visible column
@@ -96,7 +95,7 @@ func (p *Pane) Title() i18n.Text {
 	if t == nil {
 		return "Editor"
 	}
-	return t.file
+	return i18n.Raw(t.file)
 }
 
 // State returns the position of the cursor.
@@ -107,21 +106,21 @@ func (p *Pane) State() i18n.Text {
 	}
 	c := t.buf.Cursor()
 	at := t.buf.Text().Position(c.Head)
-	s := fmt.Sprintf("Ln %d Col %d", at.Line, at.Column)
+	s := i18n.Textf("Ln %d Col %d", at.Line, at.Column)
 	if n := c.Span().Len(); n > 0 {
-		s += fmt.Sprintf(" (%d selected)", n)
+		s = i18n.Textf("Ln %d Col %d (%d selected)", at.Line, at.Column, n)
 	}
 	if n := len(t.buf.Cursors()); n > 1 {
-		s += fmt.Sprintf("  %d cursors", n)
+		s = i18n.Join("  ", s, i18n.Textf("%d cursors", n))
 	}
 	switch {
 	case t.readOnly != "":
-		s += "  read-only"
+		s = i18n.Join("  ", s, "read-only")
 	case p.dirty(t.file):
-		s += "  unsaved"
+		s = i18n.Join("  ", s, "unsaved")
 	}
 	if p.vim != nil {
-		s = strings.TrimSpace(p.vim.Mode().String()+" "+p.vim.Pending()) + "  " + s
+		s = i18n.Join("  ", i18n.Join(" ", i18n.Raw(p.vim.Mode().String()), i18n.Raw(p.vim.Pending())), s)
 	}
 	return s
 }
@@ -225,11 +224,11 @@ func (p *Pane) behave(m pane.Manner) {
 func (p *Pane) show(msg pane.Show) []pane.Intent {
 	i := p.index(msg.File)
 	if i < 0 {
-		msg.ReadOnly = pane.First(msg.ReadOnly, p.snap.Packaged(msg.File).String())
+		readOnly := pane.First(msg.ReadOnly, i18n.Pending(p.snap.Packaged(msg.File)))
 		t := p.closed[msg.File]
 		delete(p.closed, msg.File)
-		if t == nil || t.readOnly != msg.ReadOnly {
-			t = &tab{file: msg.File, buf: text.NewBuffer(msg.Text), readOnly: msg.ReadOnly}
+		if t == nil || t.readOnly != readOnly {
+			t = &tab{file: msg.File, buf: text.NewBuffer(msg.Text), readOnly: readOnly}
 		}
 		t.buf.Become(msg.Text)
 		p.tabs = append(p.tabs, t)
@@ -384,7 +383,7 @@ func (p *Pane) close() []pane.Intent {
 	p.at = max(0, min(p.at, len(p.tabs)-1))
 	p.choose = false
 	if p.dirty(t.file) {
-		return []pane.Intent{pane.Tell{Text: path.Base(t.file) + " has unsaved changes: open it and press ^S to save them."}}
+		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s has unsaved changes: open it and press ^S to save them.", path.Base(t.file))}}
 	}
 	return nil
 }

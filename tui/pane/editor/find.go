@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -176,7 +177,7 @@ func (f *finder) replaceOne(p *Pane) []pane.Intent {
 func (f *finder) replaceAll(p *Pane) []pane.Intent {
 	n := 0
 	intents := p.change(func(b *text.Buffer) { n = b.ReplaceAll(f.query(), f.with.String()) })
-	return append(intents, pane.Tell{Text: fmt.Sprintf("%d replaced; ^Z undoes it.", n)})
+	return append(intents, pane.Tell{Text: i18n.Textf("%d replaced; ^Z undoes it.", n)})
 }
 
 // matchLimit is the maximum number of matches that are counted.
@@ -192,7 +193,7 @@ func (f *finder) all(t *tab) []source.Span {
 }
 
 // count returns the number of matches and the index of the selected one.
-func (f *finder) count(t *tab) string {
+func (f *finder) count(t *tab) i18n.Text {
 	all := f.all(t)
 	switch {
 	case f.query().Text == "":
@@ -210,7 +211,7 @@ func (f *finder) count(t *tab) string {
 		}
 	}
 	if now == "?" {
-		return total + " found"
+		return i18n.Textf("%s found", total)
 	}
-	return now + " of " + total
+	return i18n.Textf("%s of %s", now, total)
 }

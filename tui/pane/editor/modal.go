@@ -1,10 +1,9 @@
 package editor
 
 import (
-	"fmt"
-
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/vim"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -83,7 +82,8 @@ func (p *Pane) command(line string) []pane.Intent {
 	l, ok := vim.ReadLine(line)
 	t := p.tab()
 	if !ok || t == nil {
-		return []pane.Intent{pane.Tell{Text: "unknown command " + line + ": use w, q, wq, x, wa, qa, a line number or e FILE", Problem: true}}
+		problem := i18n.Textf("unknown command %s: use w, q, wq, x, wa, qa, a line number or e FILE", line)
+		return []pane.Intent{pane.Tell{Text: problem, Problem: true}}
 	}
 	l.All = l.All || l.Leave && !l.Drop && len(p.tabs) == 1
 	switch {
@@ -91,7 +91,7 @@ func (p *Pane) command(line string) []pane.Intent {
 		return []pane.Intent{pane.Open{File: l.File}}
 	case l.Swap.Old != "":
 		told := pane.Tell{}
-		intents := p.change(func(b *text.Buffer) { told.Text = fmt.Sprintf("%d replaced; ^Z undoes it.", l.Swap.Do(b)) })
+		intents := p.change(func(b *text.Buffer) { told.Text = i18n.Textf("%d replaced; ^Z undoes it.", l.Swap.Do(b)) })
 		if told.Text == "" {
 			return intents // the text is read-only
 		}

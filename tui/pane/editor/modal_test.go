@@ -22,11 +22,11 @@ func TestVimKeys(t *testing.T) {
 	d := viewer(t, "notes.txt", "one two\nthree\n")
 	d.typed("wx")
 	d.want("one wo\nthree\n")
-	if d.p.State() != "NORMAL  Ln 1 Col 5  unsaved" {
+	if d.p.State().String() != "NORMAL  Ln 1 Col 5  unsaved" {
 		t.Errorf("state %q", d.p.State())
 	}
 	d.typed("2")
-	if !strings.HasPrefix(d.p.State(), "NORMAL 2  ") {
+	if !strings.HasPrefix(d.p.State().String(), "NORMAL 2  ") {
 		t.Errorf("state %q", d.p.State())
 	}
 	d.keys("esc")
@@ -41,7 +41,7 @@ func TestVimKeys(t *testing.T) {
 		t.Errorf("the cursor of typing is %+v", at)
 	}
 	d.keys("esc", "down", "right", "right", "right", "right", "right", "right")
-	if d.p.State() != "NORMAL  Ln 2 Col 5  unsaved" {
+	if d.p.State().String() != "NORMAL  Ln 2 Col 5  unsaved" {
 		t.Errorf("behind the last character: %q", d.p.State())
 	}
 	d.keys("tab")
@@ -60,7 +60,7 @@ func TestVimSearch(t *testing.T) {
 	d := viewer(t, "notes.txt", "a b\na b\na b\n")
 	at := func(want string) {
 		t.Helper()
-		if got := d.p.State(); got != "NORMAL  "+want {
+		if got := d.p.State(); got.String() != "NORMAL  "+want {
 			t.Errorf("%s, want %s", got, want)
 		}
 	}
@@ -84,7 +84,7 @@ func TestVimSearch(t *testing.T) {
 func TestVimWithOtherActions(t *testing.T) {
 	d := viewer(t, "notes.txt", "ip port ip\nip\n")
 	d.keys("ctrl+d", "ctrl+d", "ctrl+d")
-	if !strings.HasPrefix(d.p.State(), "VISUAL") {
+	if !strings.HasPrefix(d.p.State().String(), "VISUAL") {
 		t.Errorf("state %q", d.p.State())
 	}
 	d.typed("cname")
@@ -119,7 +119,7 @@ func TestVimCommandLine(t *testing.T) {
 		t.Errorf("shown %s", d.p.File())
 	}
 	ask("3")
-	if d.p.State() != "NORMAL  Ln 3 Col 2" {
+	if d.p.State().String() != "NORMAL  Ln 3 Col 2" {
 		t.Errorf("state %q", d.p.State())
 	}
 	ask("%s/b/x/")

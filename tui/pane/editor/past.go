@@ -1,13 +1,13 @@
 package editor
 
 import (
-	"fmt"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -18,7 +18,7 @@ func (p *Pane) past() []pane.Intent {
 		return []pane.Intent{pane.Tell{Text: noFile}}
 	}
 	name, now := path.Base(t.file), t.buf.Text().String()
-	list := pane.Preview{Title: "Earlier versions of " + name, Hint: "You can undo this choice."}
+	list := pane.Preview{Title: i18n.Textf("Earlier versions of %s", name), Hint: "You can undo this choice."}
 	for _, r := range slices.Backward(t.buf.Revisions()) {
 		if r.ID == t.buf.Revision() {
 			continue
@@ -33,7 +33,7 @@ func (p *Pane) past() []pane.Intent {
 		})
 	}
 	if list.Sights == nil {
-		return []pane.Intent{pane.Tell{Text: name + " has not changed since it was opened"}}
+		return []pane.Intent{pane.Tell{Text: i18n.Textf("%s has not changed since it was opened", name)}}
 	}
 	return []pane.Intent{list}
 }
@@ -54,22 +54,22 @@ func (p *Pane) bringBack(t *tab, r text.Revision) []pane.Intent {
 }
 
 // done describes the edit that created a revision, and marks revisions that undo does not reach.
-func done(r text.Revision, led bool) string {
-	what := "when opened"
+func done(r text.Revision, led bool) i18n.Text {
+	var what i18n.Text = "when opened"
 	if e := r.Edit; r.Parent >= 0 {
-		what = "typed " + firstWords(e.New)
+		what = i18n.Textf("typed %s", firstWords(e.New))
 		if strings.TrimSpace(e.New) == "" {
-			what = "deleted " + firstWords(e.Old)
+			what = i18n.Textf("deleted %s", firstWords(e.Old))
 		}
 	}
 	if !led {
-		what += "  (undone)"
+		what = i18n.Join("  ", what, "(undone)")
 	}
 	return what
 }
 
 // firstWords returns the first words of a text.
-func firstWords(s string) string {
+func firstWords(s string) i18n.Text {
 	const most = 48
 	s = strings.Join(strings.Fields(s), " ")
 	if s == "" {
@@ -78,19 +78,19 @@ func firstWords(s string) string {
 	if r := []rune(s); len(r) > most {
 		s = string(r[:most])
 	}
-	return fmt.Sprintf("%q", s)
+	return i18n.Textf("%q", s)
 }
 
 // since returns the age of a revision.
-func (p *Pane) since(r text.Revision) string {
+func (p *Pane) since(r text.Revision) i18n.Text {
 	ago := p.options.Now().Sub(r.When)
 	switch {
 	case r.When.IsZero():
 		return "at the beginning  "
 	case ago < time.Minute:
-		return fmt.Sprintf("%s, %2d s ago  ", r.When.Format("15:04:05"), int(ago.Seconds()))
+		return i18n.Textf("%s, %2d s ago  ", r.When.Format("15:04:05"), int(ago.Seconds()))
 	case ago < time.Hour:
-		return fmt.Sprintf("%s, %2d min ago", r.When.Format("15:04:05"), int(ago.Minutes()))
+		return i18n.Textf("%s, %2d min ago", r.When.Format("15:04:05"), int(ago.Minutes()))
 	}
-	return fmt.Sprintf("%s, %2d h ago  ", r.When.Format("15:04:05"), int(ago.Hours()))
+	return i18n.Textf("%s, %2d h ago  ", r.When.Format("15:04:05"), int(ago.Hours()))
 }

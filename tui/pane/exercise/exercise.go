@@ -2,8 +2,6 @@
 package exercise
 
 import (
-	"fmt"
-
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/course"
@@ -66,7 +64,7 @@ func (p *Pane) Title() i18n.Text {
 	if p.o.Exercise == nil {
 		return "Exercise"
 	}
-	return fmt.Sprintf("Exercise %d/%d", p.o.Number, p.o.Of)
+	return i18n.Textf("Exercise %d/%d", p.o.Number, p.o.Of)
 }
 
 // Solved reports whether the exercise was solved, now or earlier.
@@ -152,7 +150,7 @@ func (p *Pane) Actions() []pane.Action {
 	if p.o.Exercise == nil {
 		return p.o.More()
 	}
-	all := ""
+	var all i18n.Text
 	if p.hints == course.Hints {
 		all = "all hints are shown"
 	}
@@ -186,14 +184,14 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // done returns the number of checks that are met.
-func (p *Pane) done() string {
+func (p *Pane) done() i18n.Text {
 	n := 0
 	for _, holds := range p.holds {
 		if holds {
 			n++
 		}
 	}
-	return fmt.Sprintf("%d of %d done", n, len(p.holds))
+	return i18n.Textf("%d of %d done", n, len(p.holds))
 }
 
 // drawText draws the visible part of the text.

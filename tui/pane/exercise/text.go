@@ -1,11 +1,11 @@
 package exercise
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -33,15 +33,15 @@ func (r row) draw(g *cell.Grid, y int, t *theme.Theme) {
 // first rows of each.
 func (p *Pane) text(width int, t *theme.Theme) (rows []row, parts []int) {
 	words := p.o.Exercise.In(p.o.Language)
-	add := func(title string, role theme.Role, markdown string) {
+	add := func(title i18n.Text, role theme.Role, markdown string) {
 		parts = append(parts, len(rows))
 		rows = append(rows, wrap([]run{{t.Say(title), role}}, 0, width)...)
 		rows = append(rows, row{})
 		rows = append(append(rows, layout(markdown, width)...), row{})
 	}
-	add(words.Title, theme.Strong, words.Body)
+	add(i18n.Raw(words.Title), theme.Strong, words.Body)
 	for i := range p.hints {
-		add(fmt.Sprintf("Hint %d", i+1), theme.Hint, words.Hints[i])
+		add(i18n.Textf("Hint %d", i+1), theme.Hint, words.Hints[i])
 	}
 	if p.fresh {
 		add("Solved", theme.Good, words.After)

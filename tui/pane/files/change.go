@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
@@ -22,7 +23,12 @@ type (
 )
 
 // kind is a kind of file. The user types what stands between its folder and its extension.
-type kind struct{ key, title, folder, ext, hint string }
+type kind struct {
+	key         string
+	title       i18n.Text
+	folder, ext string
+	hint        i18n.Text
+}
 
 const scriptExt = ".sh"
 
@@ -40,7 +46,7 @@ var kinds = []kind{
 
 // chooseKind asks for the kind of a new file, then for its name.
 func (p *Pane) chooseKind() []pane.Intent {
-	option := func(key, title string, ask pane.Ask) pane.Action {
+	option := func(key string, title i18n.Text, ask pane.Ask) pane.Action {
 		return pane.Action{ID: "new." + key, Key: key, Title: title, Do: func() []pane.Intent { return []pane.Intent{ask} }}
 	}
 	c := pane.Choose{Title: "New file", Options: []pane.Action{option("f", "Any file, by its path", pane.Ask{
@@ -52,7 +58,7 @@ func (p *Pane) chooseKind() []pane.Intent {
 			k.folder = path.Join(p.snap.Result.Base, k.folder) + "/"
 		}
 		c.Options = append(c.Options, option(k.key, k.title, pane.Ask{
-			Title: "New file " + k.folder + "*" + k.ext, Hint: k.hint,
+			Title: i18n.Textf("New file %s*%s", k.folder, k.ext), Hint: k.hint,
 			Then: func(name string) []pane.Intent {
 				name = strings.TrimSuffix(strings.TrimPrefix(CleanName(name), k.folder), k.ext)
 				if k.ext == scriptExt {
@@ -75,15 +81,15 @@ func (p *Pane) newScript(folder, name string) pane.Intent {
 	case strings.Contains(rest, "/"): // its component may be written later
 		return create(rest)
 	case !known:
-		text := typed + " is not a component; type COMPONENT/scripts/start, or the name of a component"
+		text := i18n.Textf("%s is not a component; type COMPONENT/scripts/start, or the name of a component", typed)
 		return pane.Tell{Text: text, Problem: true}
 	case rest != "" && rest != recipe.Scripts:
 		return create(recipe.Scripts + "/" + rest)
 	}
-	c := pane.Choose{Title: "Which script of " + component + "?"}
+	c := pane.Choose{Title: i18n.Textf("Which script of %s?", component)}
 	for i, action := range recipe.Actions {
 		c.Options = append(c.Options, pane.Action{
-			ID: "script." + action, Key: strconv.Itoa(i + 1), Title: action + scriptExt,
+			ID: "script." + action, Key: strconv.Itoa(i + 1), Title: i18n.Raw(action + scriptExt),
 			Do: func() []pane.Intent { return []pane.Intent{create(recipe.Scripts + "/" + action)} },
 		})
 	}
@@ -118,7 +124,7 @@ func (p *Pane) askRename() []pane.Intent {
 	from := p.Chosen()
 	folder, name := path.Split(from)
 	return []pane.Intent{pane.Ask{
-		Title: "Rename " + from, Hint: "a name, or a path with / to move it", Text: name,
+		Title: i18n.Textf("Rename %s", from), Hint: "a name, or a path with / to move it", Text: name,
 		Then: func(answer string) []pane.Intent {
 			to := CleanName(answer)
 			switch {

@@ -204,7 +204,7 @@ func (p *Pane) unfoldAbove(file string) {
 
 // Actions returns the actions of the tree.
 func (p *Pane) Actions() []pane.Action {
-	none, folder := "", ""
+	var none, folder i18n.Text
 	if p.Chosen() == "" {
 		none = "the folder is empty"
 		folder = none

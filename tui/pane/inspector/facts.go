@@ -1,11 +1,10 @@
 package inspector
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/explain"
@@ -29,34 +28,39 @@ func (p *Pane) rebuild() {
 
 // title adds the heading: the path of the instance and its component.
 func (p *Pane) title(component string) {
-	p.facts = append(p.facts, row{name: p.path, text: component, role: theme.SynType, heading: true, named: true, copy: p.path})
+	p.facts = append(p.facts, fact{label: i18n.Raw(p.path), value: i18n.Raw(component), role: theme.SynType, heading: true, copy: p.path})
 }
 
-func (p *Pane) head(name string) { p.facts = append(p.facts, row{name: name, heading: true}) }
+func (p *Pane) head(name i18n.Text) { p.facts = append(p.facts, fact{label: name, heading: true}) }
 
-func (p *Pane) fact(name, text string, r theme.Role) {
-	p.facts = append(p.facts, row{name: name, text: text, role: r, copy: text})
+func (p *Pane) fact(name, text i18n.Text, r theme.Role) {
+	p.facts = append(p.facts, fact{label: name, value: text, role: r, copy: text.String()})
 }
 
 // running adds the facts about an instance of the run.
 func (p *Pane) running(s manager.Status) {
 	p.title(s.Component)
 	look := pane.LookAt(theme.Plain(), s)
-	p.facts = append(p.facts, row{name: "state", text: look.Word, role: look.Role, state: true})
+	p.facts = append(p.facts, fact{label: "state", value: i18n.Pending(explain.Word(s)), role: look.Role, state: true})
 	p.broken(p.view.MachineOf(p.path))
 	p.rollout(s)
-	name := "why"
-	for _, line := range p.view.Present().Why(p.path).Outline() {
-		text := sanitize.Plain(strings.TrimSpace(line.Text))
-		if text == (explain.Reason{Code: explain.Started, Path: p.path}).String() ||
-			text == (explain.Reason{Code: explain.Done, Path: p.path}).String() {
-			continue // the state says so
+	why := p.view.Present().Why(p.path)
+	var reasons []explain.Reason
+	for _, r := range why.Reasons {
+		if r.Path == p.path && (r.Code == explain.Started || r.Code == explain.Done) { // the state says so
+			reasons = append(reasons, r.Behind...)
+		} else {
+			reasons = append(reasons, r)
 		}
+	}
+	why.Reasons = reasons
+	var name i18n.Text = "why"
+	for _, line := range why.Outline() {
 		role := theme.Text
 		if line.Failed != "" {
 			role = theme.Severe
 		}
-		p.facts = append(p.facts, row{name: name, text: text, role: role, copy: text, long: true, failed: line.Failed})
+		p.facts = append(p.facts, fact{label: name, value: line.Words, role: role, long: true, failed: line.Failed})
 		name = ""
 	}
 	p.imports(s)
@@ -77,7 +81,7 @@ func (p *Pane) rollout(s manager.Status) {
 		p.fact("rollout", "new version", role)
 	}
 	if s.Weight != nil {
-		p.fact("weight", strconv.Itoa(*s.Weight), theme.Text)
+		p.fact("weight", i18n.Raw(strconv.Itoa(*s.Weight)), theme.Text)
 	}
 	if machine, _ := p.view.Status(p.view.MachineOf(s.Path)); machine.Surge {
 		p.fact("surge", "temporary copy", theme.Link)
@@ -89,8 +93,8 @@ func (p *Pane) rollout(s manager.Status) {
 func (p *Pane) broken(machine string) {
 	for _, f := range p.view.Faults {
 		if f.About(machine) {
-			text := f.Text + " (injected fault); end it with " + f.Ends
-			p.facts = append(p.facts, row{name: "fault", text: text, role: theme.Warning, copy: f.Ends, long: true})
+			text := i18n.Textf("%s (injected fault); end it with %s", f.Text, f.Ends)
+			p.facts = append(p.facts, fact{label: "fault", value: text, role: theme.Warning, copy: f.Ends, long: true})
 		}
 	}
 }
@@ -104,35 +108,35 @@ func (p *Pane) machine(s manager.Status) {
 	}
 	p.head("Machine")
 	if path != s.Path {
-		p.facts = append(p.facts, row{name: "runs on", text: path, role: theme.SynName, copy: path, jump: path})
+		p.facts = append(p.facts, fact{label: "runs on", value: i18n.Raw(path), role: theme.SynName, copy: path, jump: path})
 	}
 	if at.Address != "" {
-		p.fact("address", at.Address, theme.Text)
+		p.fact("address", i18n.Raw(at.Address), theme.Text)
 	}
 	if version := s.Version.Short(); version != "" && p.view.Real {
-		p.fact("version", version, theme.Text)
+		p.fact("version", i18n.Raw(version), theme.Text)
 	}
 	m := p.view.Machines[path]
-	for _, f := range [][2]string{
-		{"public", m.PublicAddress}, {"runs as", m.Kind.String()}, {"image", m.Image}, {"memory", size(m.Memory)},
+	for _, f := range [][2]i18n.Text{
+		{"public", i18n.Raw(m.PublicAddress)}, {"runs as", i18n.Pending(m.Kind)}, {"image", i18n.Raw(m.Image)}, {"memory", size(m.Memory)},
 	} {
 		if f[1] != "" {
 			p.fact(f[0], f[1], theme.Text)
 		}
 	}
 	for _, endpoint := range m.Endpoints {
-		p.fact("published", endpoint, theme.Link)
+		p.fact("published", i18n.Raw(endpoint), theme.Link)
 	}
 	for _, address := range p.view.Served(s.Path) {
-		p.fact("serves", address, theme.Link)
+		p.fact("serves", i18n.Raw(address), theme.Link)
 	}
 }
 
-func size(bytes int64) string {
+func size(bytes int64) i18n.Text {
 	if bytes == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%.1f MiB", float64(bytes)/(1<<20))
+	return i18n.Textf("%.1f MiB", float64(bytes)/(1<<20))
 }
 
 // imports adds the imports that the instance has, then the missing ones.
@@ -149,18 +153,19 @@ func (p *Pane) imports(s manager.Status) {
 	}
 	for _, i := range s.Imports {
 		held[i.Prefix] = true
-		p.facts = append(p.facts, row{name: i.Prefix, named: true, text: "from " + i.Path + "  " + values(i.Vars), role: theme.Text, copy: values(i.Vars), jump: i.Path})
+		text := i18n.Textf("%s  %s", i18n.Textf("from %s", i.Path), values(i.Vars))
+		p.facts = append(p.facts, fact{label: i18n.Raw(i.Prefix), value: text, role: theme.Text, copy: values(i.Vars), jump: i.Path})
 	}
 	for _, n := range needs {
 		if held[n.Prefix] {
 			continue
 		}
 		held[n.Prefix] = true
-		text, role := "missing: it cannot start", theme.StateUnresolved
+		text, role := i18n.Text("missing: it cannot start"), theme.StateUnresolved
 		if n.Optional {
 			text, role = "missing, but optional", theme.Muted
 		}
-		p.facts = append(p.facts, row{name: n.Prefix, named: true, text: text, role: role})
+		p.facts = append(p.facts, fact{label: i18n.Raw(n.Prefix), value: text, role: role})
 	}
 }
 
@@ -174,17 +179,17 @@ func values(vars []model.Variable) string {
 	return strings.Join(parts, ", ")
 }
 
-func (p *Pane) exports(title string, list []model.Variable) {
+func (p *Pane) exports(title i18n.Text, list []model.Variable) {
 	if len(list) == 0 {
 		return
 	}
 	p.head(title)
 	for _, v := range list {
-		text, role := v.Value.Text, theme.SynValue
+		text, role := i18n.Raw(v.Value.Text), theme.SynValue
 		if text == "" {
 			text, role = "not known yet", theme.Muted
 		}
-		p.facts = append(p.facts, row{name: v.Name, named: true, text: text, role: role, copy: v.Value.Text})
+		p.facts = append(p.facts, fact{label: i18n.Raw(v.Name), value: text, role: role, copy: v.Value.Text})
 	}
 }
 
@@ -199,7 +204,7 @@ func (p *Pane) written() {
 		text = "not applied yet; press F5 to apply your changes"
 	}
 	p.title(i.Component)
-	p.facts = append(p.facts, row{name: "state", text: text, role: theme.Muted})
+	p.facts = append(p.facts, fact{label: "state", value: text, role: theme.Muted})
 	c := p.app.Graph.Component(i.Component)
 	if c == nil {
 		return
@@ -219,10 +224,10 @@ func (p *Pane) needs(c *model.Component) {
 			p.head("Imports")
 		}
 		told[n.Prefix] = true
-		text := "required"
+		var text i18n.Text = "required"
 		if n.Optional {
 			text = "optional"
 		}
-		p.facts = append(p.facts, row{name: n.Prefix, named: true, text: text, role: theme.Text})
+		p.facts = append(p.facts, fact{label: i18n.Raw(n.Prefix), value: text, role: theme.Text})
 	}
 }

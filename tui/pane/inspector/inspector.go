@@ -2,12 +2,14 @@
 package inspector
 
 import (
+	"cmp"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -21,7 +23,7 @@ type Pane struct {
 	view *live.View
 	path string
 
-	facts  []row // one for each fact
+	facts  []fact
 	rows   []row // one for each line at the current width
 	width  int
 	look   *theme.Theme // theme of the last frame, whose language the rows have
@@ -29,17 +31,22 @@ type Pane struct {
 	list   widget.List
 }
 
-// row is one line: a heading, or a fact under its name.
+// row is one translated line of a fact.
 type row struct {
+	fact
 	name, text string
-	role       theme.Role
-	heading    bool
-	state      bool   // text is the word of a state; Draw adds the glyph
-	long       bool   // may take several rows
-	named      bool   // name was chosen by a user, so it is not translated
-	copy       string // text for the clipboard
-	jump       string // path of the instance that the row refers to
-	failed     string // path of the instance whose failure the row describes
+}
+
+// fact is a heading, or a value with its label.
+type fact struct {
+	label, value i18n.Text
+	role         theme.Role
+	heading      bool
+	state        bool   // the value is the word of a state; Draw adds the glyph
+	long         bool   // may take several rows
+	copy         string // text for the clipboard; by default, a long value as it is shown
+	jump         string // path of the instance that the row refers to
+	failed       string // path of the instance whose failure the row describes
 }
 
 // New returns an empty inspector.
@@ -86,7 +93,7 @@ func (p *Pane) Actions() []pane.Action {
 	if p.list.At < len(p.rows) {
 		r = p.rows[p.list.At]
 	}
-	jump, copied := "", ""
+	var jump, copied i18n.Text
 	if r.jump == "" {
 		jump = "this line refers to no other instance"
 	}
@@ -96,7 +103,7 @@ func (p *Pane) Actions() []pane.Action {
 	enter := pane.Action{ID: "inspector.go", Key: "enter", Title: "Go to the instance in this line", Off: jump}
 	enter.Do = func() []pane.Intent { return []pane.Intent{pane.Select{Instance: r.jump}} }
 	if r.jump == "" {
-		enter = pane.Target{Path: pane.First(r.failed, p.path), View: p.view}.OrCause(enter)
+		enter = pane.Target{Path: cmp.Or(r.failed, p.path), View: p.view}.OrCause(enter)
 	}
 	return append([]pane.Action{
 		enter,
@@ -168,21 +175,14 @@ func (p *Pane) lay(width int) {
 	p.list.Resize(len(p.rows))
 }
 
-// said translates a row to the language of the user, except for names and values that users wrote. It removes the
-// path of the selected instance from the start of a text.
-func (p *Pane) said(r row) row {
-	if !r.named {
-		r.name = p.look.Say(r.name)
+// said translates a fact. It removes the path of the selected instance from the start of a long value.
+func (p *Pane) said(f fact) row {
+	r := row{fact: f, name: p.look.Say(f.label), text: p.look.Say(f.value)}
+	if f.long {
+		r.text = strings.TrimPrefix(sanitize.Plain(strings.TrimSpace(r.text)), p.path+" ")
 	}
-	switch {
-	case r.long:
-		text := strings.TrimPrefix(p.look.Say(r.text), p.path+" ")
-		if r.copy == r.text {
-			r.copy = text
-		}
-		r.text = text
-	case r.text != r.copy && !(r.heading && r.named):
-		r.text = p.look.Say(r.text)
+	if f.copy == "" && f.long {
+		r.copy = r.text
 	}
 	return r
 }

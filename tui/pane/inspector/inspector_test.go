@@ -104,7 +104,8 @@ func TestLinesLeadOn(t *testing.T) {
 	if got := tuitest.PressAll(p.Update, "c"); len(got) != 1 || got[0] != (pane.Copy{Text: "80"}) {
 		t.Errorf("c: %v", got)
 	}
-	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text, "no other instance") {
+	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 ||
+		!strings.Contains(got[0].(pane.Tell).Text.String(), "no other instance") {
 		t.Errorf("enter on a value: %v", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -11,7 +12,7 @@ import (
 // Actions returns the actions of the tree.
 func (p *Pane) Actions() []pane.Action {
 	r, why := p.target()
-	text := ""
+	var text i18n.Text
 	if len(p.rows) == 0 {
 		text = "there are no instances"
 	}
@@ -30,7 +31,7 @@ func (p *Pane) Actions() []pane.Action {
 }
 
 // target returns the selected row, and the reason why it has no operations.
-func (p *Pane) target() (row, string) {
+func (p *Pane) target() (row, i18n.Text) {
 	if p.list.At >= len(p.rows) {
 		return row{}, "there are no instances"
 	}
@@ -45,7 +46,7 @@ func (p *Pane) target() (row, string) {
 }
 
 // noText explains why the declaration of an instance cannot be shown or changed.
-func (p *Pane) noText(r row, none string) string {
+func (p *Pane) noText(r row, none i18n.Text) i18n.Text {
 	if none != "" {
 		return none
 	}
@@ -67,7 +68,7 @@ func (p *Pane) open(r row) []pane.Intent {
 // ask asks for the name of a copy, with a suggestion.
 func (p *Pane) ask(r row) []pane.Intent {
 	return []pane.Intent{pane.Ask{
-		Title: "Add a copy of " + r.path,
+		Title: i18n.Textf("Add a copy of %s", r.path),
 		Hint:  "name of the new instance",
 		Text:  p.Free(r.path),
 		Then: func(name string) []pane.Intent {

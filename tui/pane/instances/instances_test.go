@@ -111,11 +111,11 @@ func asked(intents []pane.Intent) string {
 		case pane.Explain:
 			all = append(all, "why "+i.Path)
 		case pane.Choose:
-			all = append(all, strings.ToLower(i.Title))
+			all = append(all, strings.ToLower(i.Title.String()))
 		case pane.Deletes:
 			all = append(all, "delete "+i.Path)
 		case pane.Tell:
-			all = append(all, i.Text)
+			all = append(all, i.Text.String())
 		}
 	}
 	return strings.Join(all, ", ")

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -18,7 +19,7 @@ func (p *Pane) Actions() []pane.Action {
 			{ID: "logs.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
 		}
 	}
-	none, line, one := "", "", ""
+	var none, line, one i18n.Text
 	switch {
 	case p.view == nil:
 		none = pane.NothingRuns
@@ -32,12 +33,13 @@ func (p *Pane) Actions() []pane.Action {
 	if p.selected == "" {
 		one = pane.First(none, "no instance is selected")
 	}
-	only := "Only the selected instance"
+	var only i18n.Text = "Only the selected instance"
 	if p.only {
 		only = "All instances"
 	}
 	full := pane.Action{ID: "logs.full", Key: "v", Title: "Show the full line", Off: line, Do: func() []pane.Intent {
-		return []pane.Intent{pane.Read{Title: l.Path + " " + l.Source + " " + l.Time.Format("15:04:05.000"), Text: l.Text}}
+		title := i18n.Textf("%s %s %s", l.Path, l.Source, l.Time.Format("15:04:05.000"))
+		return []pane.Intent{pane.Read{Title: title, Text: i18n.Raw(l.Text)}}
 	}}
 	enter := pane.Action{ID: "logs.read", Key: "enter", Title: "Open the line", Off: line, Do: full.Do}
 	if cause := p.cause(l); cause != nil {

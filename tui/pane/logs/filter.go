@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -12,7 +13,7 @@ type filter struct {
 	text    string
 	match   func(string) bool // nil matches everything
 	not     bool
-	problem string // why the regular expression is invalid; the plain text is used then
+	problem i18n.Text // why the regular expression is invalid; the plain text is used then
 }
 
 func parse(text string) filter {

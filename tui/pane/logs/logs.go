@@ -2,8 +2,8 @@
 package logs
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -44,12 +44,12 @@ func (p *Pane) Typing() bool { return p.typing }
 
 // Title includes the filter.
 func (p *Pane) Title() i18n.Text {
-	title := "Logs"
+	var title i18n.Text = "Logs"
 	if p.only && p.selected != "" {
-		title += " of " + p.selected
+		title = i18n.Textf("Logs of %s", p.selected)
 	}
 	if p.filter.text != "" {
-		title += " /" + p.filter.text
+		title = i18n.Textf("%s /%s", title, p.filter.text)
 	}
 	return title
 }
@@ -60,9 +60,9 @@ func (p *Pane) Note() i18n.Text {
 	case p.log == nil:
 		return ""
 	case !p.follow:
-		return fmt.Sprintf("%d of %d, f: follow", p.list.At+1, len(p.rows))
+		return i18n.Textf("%d of %d, f: follow", p.list.At+1, len(p.rows))
 	}
-	return fmt.Sprint(len(p.rows))
+	return i18n.Raw(strconv.Itoa(len(p.rows)))
 }
 
 // Update handles keys, the mouse, pasted text, new views of the run and the selection.

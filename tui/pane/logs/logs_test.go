@@ -162,7 +162,7 @@ func TestFollow(t *testing.T) {
 
 func TestKeys(t *testing.T) {
 	p := with(printed())
-	if got := keys(p, "enter"); len(got) != 1 || !strings.Contains(got[0].(pane.Read).Text, "port 3306") {
+	if got := keys(p, "enter"); len(got) != 1 || !strings.Contains(got[0].(pane.Read).Text.String(), "port 3306") {
 		t.Errorf("enter: %v", got)
 	}
 	if got := keys(p, "s"); len(got) != 1 || got[0] != (pane.Select{Instance: "/back/mysql"}) {

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 	"github.com/roboconf/workbench/tui/widget"
@@ -42,7 +43,7 @@ func (p *Pane) Title() i18n.Text {
 	if p.snap == nil || len(p.snap.Problems) == 0 {
 		return "Problems"
 	}
-	return fmt.Sprintf("Problems %d", len(p.snap.Problems))
+	return i18n.Textf("Problems %d", len(p.snap.Problems))
 }
 
 // Update handles keys, the mouse and new snapshots.
@@ -128,7 +129,7 @@ func (p *Pane) Step(n int) (diag.Problem, bool) {
 // Actions returns the actions of the list.
 func (p *Pane) Actions() []pane.Action {
 	chosen, some := p.Chosen()
-	none := ""
+	var none i18n.Text
 	if !some {
 		none = "there is no problem"
 	}
@@ -145,7 +146,8 @@ func (p *Pane) Actions() []pane.Action {
 			return pane.Cured(p.cures.Of(p.snap, chosen, p.language), p.language)
 		}},
 		{ID: "problems.copy", Key: "c", Title: "Copy", Off: none, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Copy{Text: where(chosen) + " " + chosen.Message(p.language) + " [" + string(chosen.Code) + "]"}}
+			text := locale.In(p.language, "%s %s [%s]", where(chosen), chosen.Message(p.language), string(chosen.Code))
+			return []pane.Intent{pane.Copy{Text: text}}
 		}},
 	}
 }
@@ -162,7 +164,7 @@ func (p *Pane) open() []pane.Intent {
 // Draw draws one line for each problem, with details below the selected one.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	if p.snap == nil || len(p.snap.Problems) == 0 {
-		next := "Press F5 to run the application."
+		var next i18n.Text = "Press F5 to run the application."
 		if p.runs {
 			next = ""
 		}
@@ -210,7 +212,7 @@ func (p *Pane) help(w int, t *theme.Theme) []line {
 	if !ok {
 		return []line{{}}
 	}
-	x, room := split(w, chosen)
+	x, room := split(t, w, chosen)
 	message := strings.Join(cell.Words(p.sentence(chosen)), " ")
 	lines := []line{{x, cell.Wrap(message, max(room, 10))[0], theme.Text}}
 	if x > w/4 {
@@ -222,10 +224,10 @@ func (p *Pane) help(w int, t *theme.Theme) []line {
 		}
 	}
 	for _, title := range p.cures.Titles(p.snap, chosen, p.language) {
-		lines = append(lines, line{x, t.Say("F7: " + title), theme.Link})
+		lines = append(lines, line{x, t.Say("F7: %s", title), theme.Link})
 	}
 	for _, r := range chosen.Related {
-		see := fmt.Sprintf("see %s:%d %s", r.Place.File, r.Range.Start.Line, r.Message.In(p.language))
+		see := i18n.Textf("see %s:%d %s", r.Place.File, r.Range.Start.Line, r.Message.In(p.language))
 		lines = append(lines, line{x, t.Say(see), theme.Muted})
 	}
 	return lines
@@ -237,8 +239,8 @@ func (p *Pane) sentence(pr diag.Problem) string {
 }
 
 // split returns the column and the width of the message. The code of the problem follows it if there is room.
-func split(w int, pr diag.Problem) (x, room int) {
-	x = max(3+cell.Width(where(pr))+2, min(24, w/3))
+func split(t *theme.Theme, w int, pr diag.Problem) (x, room int) {
+	x = max(3+cell.Width(t.Say(where(pr)))+2, min(24, w/3))
 	room = w - x - 2
 	if code := len(pr.Code); room > code+40 {
 		room -= code + 2
@@ -251,7 +253,7 @@ func drawRow(g *cell.Grid, y int, pr diag.Problem, text string, t *theme.Theme) 
 	role, sign := Mark(t, pr.Level())
 	g.Put(1, y, sign, t.Style(role))
 	g.Put(3, y, t.Say(where(pr)), t.Style(theme.Muted))
-	x, room := split(w, pr)
+	x, room := split(t, w, pr)
 	if code := string(pr.Code); room < w-x-2 {
 		g.Put(w-len(code)-2, y, code, t.Style(theme.Muted))
 	}
@@ -269,7 +271,7 @@ func Mark(t *theme.Theme, l diag.Level) (theme.Role, string) {
 	return theme.Hint, t.Glyphs().Hint
 }
 
-func where(p diag.Problem) string {
+func where(p diag.Problem) i18n.Text {
 	if p.Place.IsZero() {
 		return "the application"
 	}
@@ -278,5 +280,5 @@ func where(p diag.Problem) string {
 		name = name[at+1:]
 	}
 	_, at := p.Spot()
-	return fmt.Sprintf("%s:%d:%d", name, at.Start.Line, at.Start.Column)
+	return i18n.Raw(fmt.Sprintf("%s:%d:%d", name, at.Start.Line, at.Start.Column))
 }

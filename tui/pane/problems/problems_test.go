@@ -91,14 +91,14 @@ func TestKeys(t *testing.T) {
 	if cure := second.Do()[0].(pane.Cure); second.Key != "2" || cure.Fix.Title.String() != "Make it a comment" {
 		t.Errorf("the second fix: %+v", cure)
 	}
-	if got := keys(p, "down", "f7"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text, "no quick fix") {
+	if got := keys(p, "down", "f7"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "no quick fix") {
 		t.Errorf("no fix: %v", got)
 	}
-	if got := keys(p, "end", "enter"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text, "no location") {
+	if got := keys(p, "end", "enter"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "no location") {
 		t.Errorf("no place: %v", got)
 	}
 	for _, key := range []string{"enter", "f7", "c"} {
-		if got := keys(with(nil), key); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text, "there is no problem") {
+		if got := keys(with(nil), key); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "there is no problem") {
 			t.Errorf("%s without problems: %v", key, got)
 		}
 	}

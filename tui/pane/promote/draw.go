@@ -1,12 +1,16 @@
 package promote
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -57,7 +61,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	t := f.Theme
 	w, _ := g.Size()
-	title := "Destinations"
+	var title i18n.Text = "Destinations"
 	if p.looking {
 		title = "Looking for destinations..."
 	}
@@ -92,14 +96,14 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	}
 	at, _ := p.place()
 	if at.Unknown != "" {
-		y = paragraph(g, t, 1, y, "It is not known whether it is deployed: "+at.Unknown, theme.Warning)
+		y = paragraph(g, t, 1, y, i18n.Textf("It is not known whether it is deployed: %s", at.Unknown), theme.Warning)
 	}
 	y = drawNeeds(g, t, y, "Requirements", at.Needs, brief)
 	if at.Off != "" && !p.explains(at) {
 		y = paragraph(g, t, 3, y, at.Off, theme.Severe)
 	}
 	if at.Deployed != "" {
-		y = paragraph(g, t, 1, y, "Already deployed: "+at.Deployed, theme.Text)
+		y = paragraph(g, t, 1, y, i18n.Textf("Already deployed: %s", at.Deployed), theme.Text)
 	}
 	if p.atOpen() {
 		y = p.drawOpen(g, t, y, brief)
@@ -125,7 +129,7 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 	}
 	if p.view != nil && p.view.Rollout.HasSteps() && !p.view.InOrderedRollout() { // that has a bar of its own
 		text, role := pane.RolloutLine(t, p.view)
-		y = paragraph(g, t, 1, y, text, role)
+		y = paragraph(g, t, 1, y, i18n.Raw(text), role)
 	}
 	most := 5
 	if _, h := g.Size(); brief { // the steps are below them
@@ -135,17 +139,17 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 }
 
 // listError says why the destinations are not listed. Severe problems are not quoted: their pane has them.
-func (p *Pane) listError() string {
-	why := p.found.Err.Error()
+func (p *Pane) listError() i18n.Text {
+	why := i18n.FromError(p.found.Err)
 	if p.invalid {
 		why = "fix the severe problems first"
 	}
-	return "Cannot list the destinations: " + why
+	return i18n.Textf("Cannot list the destinations: %s", why)
 }
 
 // explains reports whether listError already says why a destination has no plan.
 func (p *Pane) explains(at live.Destination) bool {
-	return p.found.Err != nil && (p.invalid || at.Off == p.found.Err.Error())
+	return p.found.Err != nil && (p.invalid || at.Off == i18n.FromError(p.found.Err))
 }
 
 // sign draws a glyph that shows whether something is fine.
@@ -157,7 +161,7 @@ func sign(g *cell.Grid, t *theme.Theme, x, y int, fine bool) int {
 }
 
 // drawNeeds draws requirements, with a solution for those that are not met. It returns the next free line.
-func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []api.Requirement, brief bool) int {
+func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api.Requirement, brief bool) int {
 	if brief {
 		needs = slices.DeleteFunc(slices.Clone(needs), api.Requirement.Fine)
 	}
@@ -171,21 +175,21 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title string, needs []api.Re
 	y++
 	for _, n := range needs {
 		x := sign(g, t, 1, y, n.Fine())
-		if n.Unchecked {
+		if !n.Fine() && !n.Failed() {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
-		y = paragraph(g, t, x, y, t.Say(n.Name.String())+t.Colon()+t.Say(pane.First(n.Problem.String(), n.Found.String())), theme.Text)
+		y = paragraph(g, t, x, y, i18n.Textf("%s: %s", n.Name, cmp.Or(n.Problem, n.Found)), theme.Text)
 		if n.Failed() {
-			y = paragraph(g, t, x, y, n.Fix.String(), theme.Link)
+			y = paragraph(g, t, x, y, i18n.Pending(n.Fix), theme.Link)
 		}
 	}
 	return y
 }
 
 // paragraph draws a wrapped text and returns the next free line.
-func paragraph(g *cell.Grid, t *theme.Theme, x, y int, text string, role theme.Role) int {
+func paragraph(g *cell.Grid, t *theme.Theme, x, y int, text i18n.Text, role theme.Role) int {
 	w, _ := g.Size()
-	for _, line := range cell.Wrap(t.Say(text), max(w-x-1, 10)) {
+	for _, line := range cell.Wrap(t.SayPlain(text), max(w-x-1, 10)) {
 		g.Put(x, y, line, t.Style(role))
 		y++
 	}
@@ -209,7 +213,7 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	}
 	if len(steps) == 0 {
 		at, _ := p.place()
-		text := "Nothing to do: the deployment is up to date."
+		var text i18n.Text = "Nothing to do: the deployment is up to date."
 		switch {
 		case p.atOpen() && (!p.open.Planned || at.Off != "" || p.silent()):
 			text = "Press Enter to compare the deployment with the files."
@@ -228,23 +232,23 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 		return
 	}
 	p.drawList(g, t, lines, table)
-	foot := ""
+	var foot []i18n.Text
 	if more := p.rows - p.top - p.room; more > 0 {
-		foot = fmt.Sprintf("%d more: PgDn", more)
+		foot = append(foot, i18n.Textf("%d more: PgDn", more))
 	}
 	switch at, _ := p.place(); {
 	case p.executing():
 	case at.Conflict:
-		foot += "  Enter: resolve the conflict, r: refresh"
+		foot = append(foot, "Enter: resolve the conflict, r: refresh")
 	case refused(at):
-		foot += "  r: refresh"
+		foot = append(foot, "r: refresh")
 	default:
-		foot += "  Enter: deploy, r: refresh"
+		foot = append(foot, "Enter: deploy, r: refresh")
 		if at.Faults != nil {
-			foot += "  f: faults"
+			foot = append(foot, "f: faults")
 		}
 	}
-	g.Put(1, h-1, cell.Cut(t.Say(strings.TrimLeft(foot, " ")), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
+	g.Put(1, h-1, cell.Cut(t.Say(i18n.Join("  ", foot...)), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
 }
 
 // hasPhases reports whether the steps are phases, which are wrapped because their gates are at their end.
@@ -263,7 +267,7 @@ func (p *Pane) timeline(t *theme.Theme, w int) []string {
 }
 
 // drawList draws the visible part of the steps and of the table below them.
-func (p *Pane) drawList(g *cell.Grid, t *theme.Theme, steps, table []string) {
+func (p *Pane) drawList(g *cell.Grid, t *theme.Theme, steps []stepRow, table []string) {
 	for y := 0; y < p.room && p.top+y < p.rows; y++ {
 		if at := p.top + y; at < len(steps) {
 			p.drawStep(g, t, y+1, steps[at])
@@ -273,35 +277,62 @@ func (p *Pane) drawList(g *cell.Grid, t *theme.Theme, steps, table []string) {
 	}
 }
 
-// wrapped returns the translated lines of the list of steps. A step is cut when it is drawn. Other lines are wrapped
-// instead, because a remedy is at their end.
-func (p *Pane) wrapped(t *theme.Theme, w int) (rows []string) {
-	const indent = "  "
+// stepRow is a translated row of the list of steps.
+type stepRow struct {
+	text string
+	step planline.Line // the line that begins in this row
+}
+
+// wrapped returns the rows of the list of steps. A step is cut when it is drawn. Other lines are wrapped instead,
+// because a remedy is at their end.
+func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 	if p.executing() {
 		w -= 2 // see drawStep
 	}
-	for _, line := range p.lines() {
-		said := t.Say(line)
-		if live.IsStep(line) && !p.hasPhases() || cell.Width(said) <= w {
-			rows = append(rows, said)
+	lines := p.lines()
+	for i, said := range p.said.of(t, lines) {
+		line := lines[i]
+		if line.IsStep() && !p.hasPhases() || cell.Width(said) <= w {
+			rows = append(rows, stepRow{said, line})
 			continue
 		}
-		what, why := columns(said)
-		if live.IsStep(line) && why != "" { // its text continues below itself
-			margin := strings.TrimSuffix(said, why)
-			for _, part := range cell.Wrap(why, max(w-cell.Width(margin), 10)) {
-				rows, margin = append(rows, margin+part), strings.Repeat(" ", cell.Width(margin))
-			}
-			continue
-		}
-		rows = append(rows, cell.Wrap(what, w)...)
-		if why != "" {
-			for _, part := range cell.Wrap(why, w-len(indent)) {
-				rows = append(rows, indent+part)
-			}
+		for _, part := range wrapLine(said, line.IsStep(), w) {
+			rows = append(rows, stepRow{part, line})
+			line = planline.Line{}
 		}
 	}
 	return rows
+}
+
+// wrapLine wraps a line of a plan. The last column of a step continues below itself; that of another line is indented.
+func wrapLine(line string, isStep bool, w int) (rows []string) {
+	const indent = "  "
+	what, why := columns(line)
+	if why == "" {
+		return cell.Wrap(what, w)
+	}
+	margin := strings.TrimSuffix(line, why)
+	if !isStep {
+		rows, margin = cell.Wrap(what, w), indent
+	}
+	for _, part := range cell.Wrap(why, max(w-cell.Width(margin), 10)) {
+		rows, margin = append(rows, margin+part), strings.Repeat(" ", cell.Width(margin))
+	}
+	return rows
+}
+
+// translation caches the translated lines, because a plan can have thousands and each frame needs all of them.
+type translation struct {
+	lang  diag.Language
+	texts []i18n.Text
+	lines []string
+}
+
+func (c *translation) of(t *theme.Theme, lines []planline.Line) []string {
+	if texts := planline.Texts(lines); c.lang != t.Language() || !slices.Equal(c.texts, texts) {
+		*c = translation{t.Language(), texts, planline.Format(lines, t.SayPlain)}
+	}
+	return c.lines
 }
 
 // columns splits a line of a plan into the step and its reason.
@@ -313,11 +344,12 @@ func columns(line string) (what, why string) {
 }
 
 // heading returns a heading that says whether the steps are planned, running or done.
-func (p *Pane) heading() string {
+func (p *Pane) heading() i18n.Text {
 	at, _ := p.place()
 	switch steps := len(at.Steps) - at.Remarks; {
 	case p.executing():
-		return p.result()
+		heading, _ := p.result()
+		return heading
 	case refused(at):
 		return "Plan: no step can be applied"
 	case steps == 0:
@@ -325,33 +357,31 @@ func (p *Pane) heading() string {
 	case steps == 1:
 		return "Plan: 1 step"
 	default:
-		return fmt.Sprintf("Plan: %d steps", steps)
+		return i18n.Textf("Plan: %d steps", steps)
 	}
 }
 
-const inProgress = "In progress"
-
 // result returns the heading of executed steps. Instances may still be starting when all steps were applied.
-func (p *Pane) result() string {
+func (p *Pane) result() (heading i18n.Text, ongoing bool) {
 	switch started, all := p.progress(); {
 	case p.view != nil && p.view.Rollout.State == manager.RolloutPaused:
-		return "Paused: steps remain"
+		return "Paused: steps remain", false
 	case p.applied == nil && p.busy != "", p.view != nil && p.view.Rollout.HasSteps():
-		return inProgress
+		return "In progress", true
 	case p.applied == nil:
-		return "Cancelled: not all steps were applied"
+		return "Cancelled: not all steps were applied", false
 	case p.applied.Err != nil:
-		return "Failed: not all steps were applied"
+		return "Failed: not all steps were applied", false
 	case p.silent():
-		return "The result is not known"
+		return "The result is not known", false
 	case started == all && p.view != nil && slices.ContainsFunc(p.view.Statuses, outdated):
-		return "Done, but some instances are outdated"
+		return "Done, but some instances are outdated", false
 	case started == all:
-		return "Done: everything is started"
+		return "Done: everything is started", false
 	case slices.ContainsFunc(p.view.Statuses, explain.Failing):
-		return "Failed: not everything is started"
+		return "Failed: not everything is started", false
 	}
-	return inProgress
+	return "In progress", true
 }
 
 func outdated(s manager.Status) bool { return explain.Needs(s) != message.UpToDate }
@@ -387,32 +417,22 @@ func (p *Pane) drawBar(g *cell.Grid, t *theme.Theme, x int) {
 }
 
 // drawStep draws a step and its reason. While the plan is executed, the state of the instance precedes the step.
-func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, step string) {
+func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 	w, _ := g.Size()
 	x := 1
 	if p.executing() {
-		if s, ok := p.statusOf(step); ok {
+		if s, ok := p.statusOf(row.step); ok {
 			look := pane.LookAt(t, s)
 			g.Put(x, y, look.Glyph, t.Style(look.Role))
 		}
 		x += 2
 	}
-	what, why := columns(step)
+	what, why := columns(row.text)
 	if p.hasPhases() { // they have no column of reasons
-		what, why = step, ""
+		what, why = row.text, ""
 	}
 	x = g.Put(x, y, cell.Cut(what, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Text)) + 2
 	if w-x > 8 {
 		g.Put(x, y, cell.Cut(why, w-x-1, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
-}
-
-// pathIn returns the path of the instance that a step names.
-func pathIn(step string) string {
-	for _, word := range strings.Fields(step) {
-		if strings.HasPrefix(word, "/") {
-			return word
-		}
-	}
-	return ""
 }

@@ -4,6 +4,9 @@ import (
 	"fmt"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -23,14 +26,14 @@ type (
 	}
 )
 
-func describe(d live.Drift) string {
-	return fmt.Sprintf("%s: %s is %s, not %s", d.Path, d.What, d.Has, d.Want)
+func describe(d live.Drift) i18n.Text {
+	return present.Drift(api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has})
 }
 
 // drawDrifts draws what others changed. It returns the next free line.
 func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	if p.drifted.Err != nil {
-		return paragraph(g, t, 1, y, "What others changed is unknown: "+p.drifted.Err.Error(), theme.Warning)
+		return paragraph(g, t, 1, y, i18n.Textf("What others changed is unknown: %s", p.drifted.Err), theme.Warning)
 	}
 	if len(p.drifted.List) == 0 {
 		return y
@@ -68,7 +71,7 @@ func (p *Pane) driftAction() pane.Action {
 
 // resolve asks what to do about one change.
 func (p *Pane) resolve(d live.Drift) []pane.Intent {
-	c := pane.Choose{Title: "What about this change?", Lines: []string{describe(d)}}
+	c := pane.Choose{Title: "What about this change?", Lines: []i18n.Text{describe(d)}}
 	do := func(choice string) []pane.Intent { return []pane.Intent{Resolve{Drift: d, Choice: choice}} }
 	for _, choice := range d.Choices {
 		a := pane.Action{ID: "drift." + choice, Do: func() []pane.Intent { return do(choice) }}
@@ -81,8 +84,8 @@ func (p *Pane) resolve(d live.Drift) []pane.Intent {
 			a.Key, a.Title = "n", "Replace the machine by a new one"
 			a.Do = func() []pane.Intent {
 				return []pane.Intent{pane.Confirm{
-					Title: "Replace the machine " + d.Path + "?",
-					Lines: []string{"Everything on it is undeployed, then deployed on a new machine."},
+					Title: i18n.Textf("Replace the machine %s?", d.Path),
+					Lines: []i18n.Text{"Everything on it is undeployed, then deployed on a new machine."},
 					Name:  p.open.Lab,
 					Then:  func() []pane.Intent { return []pane.Intent{Resolve{d, choice, p.open.Lab}} },
 				}}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -26,11 +27,11 @@ type (
 
 // AddID is the action of the root that adds a destination. NoSetup is why it is disabled in a terminal without it.
 const (
-	AddID   = "destination.add"
-	NoSetup = "destinations cannot be changed here"
+	AddID             = "destination.add"
+	NoSetup i18n.Text = "destinations cannot be changed here"
 )
 
-const addTitle = "Add a destination"
+const addTitle i18n.Text = "Add a destination"
 
 // WithSetup gives the pane the row and the keys that maintain environments.
 func (p *Pane) WithSetup(on bool) *Pane {
@@ -43,7 +44,7 @@ func (p *Pane) atAdd() bool { return p.setup && p.list.Len > 0 && p.list.At == l
 
 // added lists a new environment until the next look has its plan.
 func (p *Pane) added(name string) {
-	d := live.Destination{Lab: name, Environment: name, Title: name}
+	d := live.Destination{Lab: name, Environment: name, Title: i18n.Raw(name)}
 	p.found = Looked{Preflight: p.found.Preflight}
 	p.found.Destinations, p.looked = append(slices.Clip(p.found.Destinations), d), true
 	p.merge()
@@ -53,7 +54,8 @@ func (p *Pane) added(name string) {
 // environmentActions returns the actions that maintain environments.
 func (p *Pane) environmentActions() []pane.Action {
 	at, _ := p.place()
-	off, other, deployed := p.busy, "", ""
+	var other, deployed i18n.Text
+	off := p.busy
 	if !p.setup {
 		off = NoSetup
 	}
@@ -80,7 +82,7 @@ func do(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { retu
 
 // drawAdd says what adding a destination does, in place of a plan.
 func (p *Pane) drawAdd(g *cell.Grid, t *theme.Theme) {
-	const text = "Push the application to a cloud, to hosts with SSH or to a container engine."
+	const text i18n.Text = "Push the application to a cloud, to hosts with SSH or to a container engine."
 	y := paragraph(g, t, 1, 1, text, theme.Text)
 	y = paragraph(g, t, 1, y, "You see the price and the plan before anything is created.", theme.Text)
 	paragraph(g, t, 1, y, "Press Enter to choose where.", theme.Link)

@@ -6,7 +6,6 @@ import (
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -16,12 +15,10 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-const addressLabel = "Address: "
-
 // outlook returns the address of the open application, then what its machines wait for and why.
-func (p *Pane) outlook() (lines []string) {
+func (p *Pane) outlook() (address string, lines []planline.Line) {
 	if !p.atOpen() || p.view == nil || p.silent() {
-		return nil
+		return "", nil
 	}
 	waiting := p.view.Waiting()
 	var endpoints []string
@@ -29,17 +26,13 @@ func (p *Pane) outlook() (lines []string) {
 		endpoints = append(endpoints, p.view.Machines[s.Path].Endpoints...)
 	}
 	if started, all := p.progress(); endpoints != nil && (started == all || !p.executing()) {
-		lines = []string{addressLabel + api.MainEndpoint(endpoints)}
+		address = api.MainEndpoint(endpoints)
 	}
-	troubles := planline.Strings(slices.Concat(present.Troubles(waiting)...))
-	if costs := present.Costs(waiting).String(); len(troubles) > 0 && costs != "" {
-		troubles = append(troubles, costs)
+	troubles := slices.Concat(present.Troubles(waiting)...)
+	if costs := present.Costs(waiting); len(troubles) > 0 && costs != "" {
+		troubles = append(troubles, planline.Notef(costs))
 	}
-	lines = slices.Concat(lines, i18n.Strings(present.Activities(waiting, p.view.Time)), troubles)
-	for i, line := range lines {
-		lines[i] = sanitize.Plain(line)
-	}
-	return lines
+	return address, append(planline.Notes(present.Activities(waiting, p.view.Time)), troubles...)
 }
 
 // drawOutlook draws the outlook, and returns the room below it. That keeps a heading, a step and the keys.
@@ -47,16 +40,16 @@ func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	const kept = 3
 	w, h := g.Size()
 	y := 0
-	for _, line := range p.outlook() {
-		role := theme.Text
-		if strings.HasPrefix(line, addressLabel) {
-			role = theme.Link
-		}
-		if strings.HasPrefix(line, "  | ") { // it is not translated
-			g.Put(1, y, cell.Cut(line, w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	address, lines := p.outlook()
+	if address != "" {
+		y = paragraph(g, t, 1, y, i18n.Textf("Address: %s", address), theme.Link)
+	}
+	for _, line := range lines {
+		if line.Kind == planline.Output {
+			g.Put(1, y, cell.Cut(t.SayPlain(line.Text), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 			y++
 		} else {
-			y = paragraph(g, t, 1, y, line, role)
+			y = paragraph(g, t, 1, y, line.Text, theme.Text)
 		}
 	}
 	y = max(0, min(y, h-kept))
@@ -67,9 +60,9 @@ func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 
 // statusOf returns the instance whose state stands for a step. The first plan of an environment has one step for a
 // machine with its software, so that is the first of these that fails, or else does not work yet.
-func (p *Pane) statusOf(step string) (manager.Status, bool) {
-	s, there := p.view.Status(pathIn(step))
-	if !there || p.open.Environment == "" || !strings.HasPrefix(step, "+ ") {
+func (p *Pane) statusOf(step planline.Line) (manager.Status, bool) {
+	s, there := p.view.Status(step.Path)
+	if !there || p.open.Environment == "" || step.Kind != planline.Addition {
 		return s, there
 	}
 	machine := s.Path

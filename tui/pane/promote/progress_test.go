@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -30,7 +32,7 @@ func TestWaitingAndAddress(t *testing.T) {
 	now := time.Now()
 	p := New()
 	p.Update(Opened{})
-	p.Update(Doing{"+ create machine /vm (VM)  new"})
+	p.Update(Doing{planline.Additionf("create machine /vm (VM)").With("new").At("/vm")})
 	show := func(state lifecycle.State, progress *api.Progress) string {
 		outlook := api.Outlook{Endpoints: []string{"http://203.0.113.7/"}, Billed: true, Progress: progress}
 		p.Update(pane.Running{View: &live.View{
@@ -63,9 +65,11 @@ func TestEffectsComeFirst(t *testing.T) {
 		{What: "address public", Count: 4},
 		{What: "address", Count: 1, Unknown: true},
 	}}
-	steps := append([]string{bill.Until(time.Hour).String(), "3  after 1 and 2  change graph  new"}, i18n.Strings(bill.Details())...)
+	step := planline.Line{Kind: planline.Step, Text: i18n.Join("  ", "3", i18n.Textf("after %s and %d", "1", 2), "change graph", "new")}
+	steps := append([]planline.Line{planline.Notef(i18n.Pending(bill.Until(time.Hour))), step},
+		planline.Notes(i18n.PendingAll(bill.Details()))...)
 	p := New()
-	at := live.Destination{Steps: steps, Rehearsal: planline.Strings(present.Rehearsal(r)), Faults: planline.Strings(present.Faults(r))}
+	at := live.Destination{Steps: steps, Rehearsal: present.Rehearsal(r), Faults: present.Faults(r)}
 	p.Update(Opened{Planned: true, Destination: at})
 	const first = "stops for about 5s: /a/b ! step 1 may lose the data of /c for good takes about 25s"
 	text := shown(p, theme.Plain())

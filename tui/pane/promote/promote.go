@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/widget"
@@ -21,14 +22,14 @@ type (
 	// Go applies a plan at a destination. Steps are those that the user has seen; nil for none.
 	Go struct {
 		Place
-		Steps       []string
+		Steps       []planline.Line
 		Unrequested bool // the user did not ask for the plan, see Requested
 	}
 	// Requested says whether the user asked for the plan that is shown. Any other plan may have appeared between two
 	// keys, so Enter does not confirm it.
 	Requested bool
 	// Busy says why nothing else can start; "" once the task has ended.
-	Busy string
+	Busy struct{ Reason i18n.Text }
 	// Applied reports the result of the steps of Doing. It follows the end of Busy, unless they were cancelled.
 	Applied struct{ Err error }
 	// Back returns a deployment to its last good version.
@@ -43,7 +44,7 @@ type (
 	// Closed reports that no lab or environment is open.
 	Closed struct{}
 	// Doing contains the steps that are executed now; nil shows the plan again.
-	Doing []string
+	Doing []planline.Line
 	// Looked contains the destinations, or the error.
 	Looked struct {
 		live.Preflight
@@ -70,17 +71,18 @@ type Pane struct {
 	rows    int         // number of lines of all steps in the last frame
 	faults  bool        // the plan also says what a fault during it would do
 	view    *live.View
-	doing   []string // the steps being executed; nil before
-	invalid bool     // the project has errors, so it cannot run
+	doing   []planline.Line // the steps being executed; nil before
+	invalid bool            // the project has errors, so it cannot run
 	drifted Drifted
+	said    translation
 
 	releases Released
 	setup    bool // see WithSetup
 
-	requested bool     // see Requested
-	unsaved   bool     // some text is not saved, so it is in no plan
-	busy      string   // see Busy
-	applied   *Applied // the result of doing; nil if there is none
+	requested bool      // see Requested
+	unsaved   bool      // some text is not saved, so it is in no plan
+	busy      i18n.Text // see Busy
+	applied   *Applied  // the result of doing; nil if there is none
 }
 
 // New returns a pane without destinations.
@@ -97,7 +99,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case Look:
 		p.looking = true
-		if p.result() != inProgress {
+		if _, ongoing := p.result(); !ongoing {
 			p.doing = nil
 		}
 	case Looked:
@@ -126,7 +128,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case Requested:
 		p.requested = bool(msg)
 	case Busy:
-		p.busy, p.requested = string(msg), false
+		p.busy, p.requested = msg.Reason, false
 	case pane.Snapshot:
 		p.invalid, p.unsaved = check.Blocked(msg.Now.Problems), len(msg.Now.Dirty) > 0
 	case pane.Running:
@@ -210,7 +212,7 @@ func (p *Pane) place() (live.Destination, bool) {
 }
 
 // steps returns the steps being executed, otherwise those of the selected destination.
-func (p *Pane) steps() []string {
+func (p *Pane) steps() []planline.Line {
 	if p.executing() {
 		return p.doing
 	}
@@ -219,9 +221,9 @@ func (p *Pane) steps() []string {
 }
 
 // lines returns what the list of steps shows: first what users will notice; while a plan is executed, only its steps.
-func (p *Pane) lines() []string {
+func (p *Pane) lines() []planline.Line {
 	if p.executing() {
-		return slices.DeleteFunc(slices.Clone(p.doing), func(line string) bool { return !live.IsStep(line) })
+		return slices.DeleteFunc(slices.Clone(p.doing), func(l planline.Line) bool { return !l.IsStep() })
 	}
 	at, _ := p.place()
 	if !p.faults {
@@ -232,7 +234,7 @@ func (p *Pane) lines() []string {
 
 // faultsAction shows or hides what a fault during the plan would do.
 func (p *Pane) faultsAction() pane.Action {
-	off := ""
+	var off i18n.Text
 	if at, _ := p.place(); at.Faults == nil || p.executing() {
 		off = "no plan of an environment is shown"
 	}
@@ -245,7 +247,7 @@ func (p *Pane) faultsAction() pane.Action {
 // Actions returns the actions for the selected destination.
 func (p *Pane) Actions() []pane.Action {
 	at, _ := p.place()
-	more, closed, absent := "", "", ""
+	var more, closed, absent i18n.Text
 	if p.rows <= p.room {
 		more = "all steps are visible"
 	}
@@ -292,7 +294,7 @@ func mayExist(d live.Destination) bool { return d.Deployed != "" || d.Unknown !=
 func refused(d live.Destination) bool { return len(d.Steps) > 0 && d.Remarks == len(d.Steps) }
 
 // deployOff explains why Enter does nothing; "" if it does.
-func (p *Pane) deployOff() string {
+func (p *Pane) deployOff() i18n.Text {
 	at, some := p.place()
 	switch {
 	case p.busy != "":

@@ -6,8 +6,10 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
@@ -20,8 +22,9 @@ func TestHostDoesNotAnswer(t *testing.T) {
 	silent := api.Requirement{Name: "hosts", Problem: "10.0.0.1 does not answer"}
 	for there, want := range map[string]string{"6 of 6 instances started": "", "": "some requirements are missing"} {
 		p := New()
-		p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{{Environment: "staging", Needs: []api.Requirement{silent}, Deployed: there}}}})
-		if off := p.Actions()[0].Off; off != want {
+		at := live.Destination{Environment: "staging", Needs: []api.Requirement{silent}, Deployed: i18n.Raw(there)}
+		p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{at}}})
+		if off := p.Actions()[0].Off; off.String() != want {
 			t.Errorf("deployed: %q, Enter is off: %q, want %q", there, off, want)
 		}
 	}
@@ -61,7 +64,7 @@ func TestBrokenFilesInFrench(t *testing.T) {
 	err := errors.New("load /app: 6 severe problems, the first: this is neither an import nor the start of a component")
 	p := New()
 	p.invalid = true
-	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: err.Error()}, Planned: true})
+	p.Update(Opened{Destination: live.Destination{Title: "prod", Off: i18n.Raw(err.Error())}, Planned: true})
 	p.Update(Looked{Err: err})
 	g := cell.New(80, 20)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
@@ -87,13 +90,13 @@ func TestProgressEnds(t *testing.T) {
 		msgs []any
 	}{
 		{"In progress", []any{failed}}, // it is tried again
-		{"In progress", []any{Busy(""), Applied{}}},
-		{"Cancelled", []any{Busy("")}},
-		{"Failed: not all steps", []any{Busy(""), Applied{Err: errors.New("exit code 127")}}},
-		{"Failed: not everything is started", []any{Busy(""), Applied{}, failed}},
+		{"In progress", []any{Busy{}, Applied{}}},
+		{"Cancelled", []any{Busy{}}},
+		{"Failed: not all steps", []any{Busy{}, Applied{Err: errors.New("exit code 127")}}},
+		{"Failed: not everything is started", []any{Busy{}, Applied{}, failed}},
 	} {
 		p := New()
-		for _, msg := range append([]any{Opened{}, starting, Doing{"start /vm"}, Busy("it goes on")}, tt.msgs...) {
+		for _, msg := range append([]any{Opened{}, starting, Doing{{Text: "start /vm"}}, Busy{"it goes on"}}, tt.msgs...) {
 			p.Update(msg)
 		}
 		if text := drawn(p); !strings.Contains(text, tt.want) {
@@ -105,10 +108,10 @@ func TestProgressEnds(t *testing.T) {
 // A refusal is shown up to its remedy, and Enter is not offered for it.
 func TestRefusedPlan(t *testing.T) {
 	p := New()
-	p.Update(Opened{Planned: true, Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []string{
-		"!  cannot change the name to shop  the name of an application cannot change, it is lamp; " +
-			"create the application again from its files",
-	}}})
+	why := i18n.Textf("the name of an application cannot change, it is %s; %s",
+		"lamp", i18n.Text("create the application again from its files"))
+	refusal := planline.Warningf(" cannot change the name to %s", "shop").With(why)
+	p.Update(Opened{Planned: true, Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []planline.Line{refusal}}})
 	g := cell.New(80, 10)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	text := strings.Join(strings.Fields(g.Plain()), " ")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -21,7 +22,7 @@ func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, most int) int {
 	w, _ := g.Size()
 	g.Put(1, y, t.Say("Releases"), t.Style(theme.Strong))
 	for _, r := range slices.Backward(p.releases[max(0, len(p.releases)-most):]) {
-		word, role := resultWord(r.Result)
+		word, role := present.ReleaseOutcome(r.Result), resultRole(r.Result)
 		y++
 		x := g.Put(1, y, fmt.Sprintf("%3d  ", r.Number), t.Style(theme.Text))
 		x = g.Put(x, y, t.Say(word), t.Style(role)) + 2
@@ -31,21 +32,17 @@ func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, most int) int {
 	return y + 1
 }
 
-// resultWord returns what became of a release, and its colour.
-func resultWord(r api.Result) (string, theme.Role) {
+// resultRole returns the colour of the result of a release.
+func resultRole(r api.Result) theme.Role {
 	switch r {
 	case api.ReleasePending:
-		return "not complete", theme.StateMoving
+		return theme.StateMoving
 	case api.ReleaseGood:
-		return "ran everywhere", theme.Good
-	case api.ReleaseApplied:
-		return "ran in part", theme.Warning
+		return theme.Good
+	case api.ReleaseApplied, api.ReleaseAborted:
+		return theme.Warning
 	case api.ReleaseFailed:
-		return "has failed", theme.Severe
-	case api.ReleaseAborted:
-		return "was aborted", theme.Warning
-	case api.ReleaseReplaced:
-		return "was replaced", theme.Muted
+		return theme.Severe
 	}
-	return string(r), theme.Muted
+	return theme.Muted
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -65,7 +66,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
 	a := p.automation()
 	for _, text := range a.AlarmWords() {
-		note := t.Say(manager.Alarm{Text: text}.Words().String())
+		note := t.Say(manager.Alarm{Text: text}.Words())
 		rows = append(rows, row{sign: t.Glyphs().Problem, role: theme.Severe, note: note})
 	}
 	for _, r := range a.Rules {
@@ -111,34 +112,30 @@ func (c columns) draw(g *cell.Grid, t *theme.Theme, y int, r row) {
 }
 
 // sayAll translates texts and joins them.
-func sayAll(t *theme.Theme, texts []string) string {
-	for i, text := range texts {
-		texts[i] = t.Say(text)
-	}
-	return strings.Join(texts, "; ")
-}
+func sayAll(t *theme.Theme, texts []i18n.Text) string { return t.Say(i18n.Join("; ", texts...)) }
 
 // lastRun says when a rule or a job ran, and how that ended. The reason of a failure is in its alarm.
-func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []string) {
+func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []i18n.Text) {
 	ended := !r.At.IsZero() && !r.At.Before(began)
 	switch {
 	case !ended && began.IsZero():
 		return nil
 	case !ended:
-		return []string{"ran at " + p.moment(began)}
+		return []i18n.Text{i18n.Textf("ran at %s", p.moment(began))}
 	case r.Ending == manager.CommandFailed:
-		return []string{"run failed at " + p.moment(r.At)}
+		return []i18n.Text{i18n.Textf("run failed at %s", p.moment(r.At))}
 	case r.Ending == manager.CommandSkipped:
-		return []string{"run skipped at " + p.moment(r.At), r.Reason}
+		return []i18n.Text{i18n.Textf("run skipped at %s", p.moment(r.At)), r.ReasonWords()}
 	case r.Ending == manager.CommandCancelled:
-		return []string{"run cancelled at " + p.moment(r.At)}
+		return []i18n.Text{i18n.Textf("run cancelled at %s", p.moment(r.At))}
 	}
-	return []string{"ran at " + p.moment(cmp.Or(began, r.At)) + ", done"}
+	return []i18n.Text{i18n.Textf("ran at %s, done", p.moment(cmp.Or(began, r.At)))}
 }
 
 func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	glyphs := t.Glyphs()
-	out := row{sign: glyphs.Started, role: theme.Good, name: r.Name, what: r.When() + " " + glyphs.ArrowR + " " + strings.Join(r.Commands, ", ")}
+	out := row{sign: glyphs.Started, role: theme.Good, name: r.Name}
+	out.what = t.Say("%s %s %s", r.WhenWords(), glyphs.ArrowR, strings.Join(r.Commands, ", "))
 	switch {
 	case len(r.Asks) > 0, r.Result.Ending == manager.CommandFailed:
 		out.sign, out.role = glyphs.Problem, theme.Severe
@@ -149,14 +146,14 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	case r.Scale != nil && r.Scale.Serving < r.Scale.Wanted:
 		out.sign, out.role = glyphs.Moving, theme.Warning
 	}
-	var notes []string
-	first, second := p.lastRun(r.Last, r.Result), r.Next(p.now(), p.moment)
+	var notes []i18n.Text
+	first, second := p.lastRun(r.Last, r.Result), r.NextWords(p.now(), p.moment)
 	if r.Observed {
-		first = []string{"dry run at " + p.moment(r.Last)}
+		first = []i18n.Text{i18n.Textf("dry run at %s", p.moment(r.Last))}
 	}
 	if r.Scale != nil {
 		first, second = second, first // what it waits for matters more, and the line may be cut
-		out.what, notes = t.Say(r.Scale.Reading()), []string{r.Scale.Size()}
+		out.what, notes = t.Say(r.Scale.ReadingWords()), []i18n.Text{r.Scale.SizeWords()}
 	}
 	out.note = sayAll(t, slices.Concat(notes, first, second))
 	out.probe = p.measuring(r)
@@ -165,7 +162,7 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 
 func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 	out := row{sign: t.Glyphs().Started, role: theme.Good, name: j.Name, what: j.Times + " " + t.Glyphs().ArrowR + " " + j.Command}
-	next := "next at " + p.moment(j.Next)
+	next := i18n.Textf("next at %s", p.moment(j.Next))
 	if j.Next.IsZero() {
 		out.sign, out.role, next = t.Glyphs().Stopped, theme.Muted, "never runs again"
 	}
@@ -182,7 +179,8 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 }
 
 func (p *Pane) runRow(t *theme.Theme, c manager.CommandStatus) row {
-	out := row{sign: t.Glyphs().Moving, role: theme.Link, name: c.Command, what: t.Say("run by " + strings.TrimSpace(c.Origin+" "+c.By)), note: c.Line}
+	out := row{sign: t.Glyphs().Moving, role: theme.Link, name: c.Command, note: c.Line}
+	out.what = t.Say(c.RunBy())
 	if c.Started.IsZero() {
 		out.sign, out.note = t.Glyphs().Waiting, t.Say("waits for its turn")
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -25,9 +26,11 @@ func troubled() *live.View {
 		}
 	}
 	return &live.View{Epoch: simulator.Epoch, Time: now, Now: 20 * time.Minute, Automation: manager.Automation{
-		Alarms: []string{
-			"command backup, run by schedule night, failed: line 2: the disk is full",
-			"the probe sick of Tomcat keeps failing at 2 instances, such as /app1/tomcat: \x1b[2Jtimeout",
+		AlarmTexts: []i18n.Text{
+			i18n.Textf("command %s, %s, failed: %s", "backup", manager.CommandStatus{Origin: "schedule", By: "night"}.RunBy(),
+				i18n.Textf("line %d: %s", 2, "the disk is full")),
+			i18n.Textf("the probe %s of %s keeps failing at %s: %s", "sick", "Tomcat",
+				i18n.Textf("%d instances, such as %s", 2, "/app1/tomcat"), "\x1b[2Jtimeout"),
 		},
 		Rules: []manager.RuleStatus{{Name: "web", Accepted: true, Scale: &manager.ScaleStatus{
 			Component: "Tomcat", Quantity: "sessions", Target: 150, Value: new(168.4), Min: 2, Max: 6, Serving: 3, Wanted: 4,

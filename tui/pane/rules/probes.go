@@ -1,12 +1,12 @@
 package rules
 
 import (
-	"fmt"
 	"math"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/status"
 	"github.com/roboconf/workbench/tui/theme"
@@ -35,13 +35,13 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 	case s.Instances == 0:
 		out.sign = glyphs.NotDeployed
 	}
-	notes := s.Notes()
+	notes := s.NotesWords()
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
 		least, most := status.Figure(n.Min), status.Figure(n.Max)
-		notes = append(notes, fmt.Sprintf("mean of %d, min %s, max %s", n.Count, least, most))
+		notes = append(notes, i18n.Textf("mean of %d, min %s, max %s", n.Count, least, most))
 	}
 	if s.Instances > 0 {
-		notes = append(notes, "checked at "+p.moment(s.At))
+		notes = append(notes, i18n.Textf("checked at %s", p.moment(s.At)))
 	}
 	out.note = sayAll(t, notes)
 	means, _ := s.Series(chartWidth, p.view.Time)
@@ -76,7 +76,7 @@ func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeSt
 	if h-y-1 > 2*lowestChart {
 		y++
 	}
-	title := t.Say(fmt.Sprintf("mean of the last %d min", span/time.Minute))
+	title := t.Say("mean of the last %d min", span/time.Minute)
 	g.Put(3, y, strings.TrimSpace(s.Component+" "+s.Quantity)+t.Colon()+title, t.Style(theme.Muted))
 	lines, low, high := widget.Chart(t.Glyphs(), means, min(h-y-1, highestChart))
 	marks := map[int]string{0: status.Figure(high), len(lines) - 1: status.Figure(low)}

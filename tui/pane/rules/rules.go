@@ -42,7 +42,7 @@ func (p *Pane) Note() i18n.Text {
 	switch a := p.automation(); {
 	case a.Frozen:
 		return "frozen"
-	case len(a.Alarms) > 0:
+	case len(a.AlarmWords()) > 0:
 		return "alarm"
 	}
 	return ""
@@ -56,9 +56,9 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.view = msg.View
 		a := p.automation()
 		if at >= 0 { // an alarm that comes or goes does not move the selection to another rule
-			p.list.At = at + len(a.Alarms)
+			p.list.At = at + len(a.AlarmWords())
 		}
-		p.list.Resize(len(a.Alarms) + len(a.Rules) + len(a.Jobs) + len(a.Runs) + len(a.Probes))
+		p.list.Resize(len(a.AlarmWords()) + len(a.Rules) + len(a.Jobs) + len(a.Runs) + len(a.Probes))
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
@@ -82,7 +82,7 @@ func (p *Pane) automation() manager.Automation {
 }
 
 // selected returns the selected row, counted from the first rule.
-func (p *Pane) selected() int { return p.list.At - len(p.automation().Alarms) }
+func (p *Pane) selected() int { return p.list.At - len(p.automation().AlarmWords()) }
 
 // rule returns the selected rule.
 func (p *Pane) rule() (manager.RuleStatus, bool) { return item(p.automation().Rules, p.selected()) }
@@ -102,7 +102,7 @@ func item[T any](list []T, at int) (found T, ok bool) {
 
 // Actions returns what users can do with rules and commands.
 func (p *Pane) Actions() []pane.Action {
-	idle := ""
+	var idle i18n.Text
 	switch {
 	case p.view == nil:
 		idle = pane.NothingRuns
@@ -128,12 +128,12 @@ func (p *Pane) Actions() []pane.Action {
 	if !runs {
 		ended = pane.First(idle, "select a running command first")
 	}
-	accept, control := "Accept the rule", manager.Accept
+	accept, control := i18n.Text("Accept the rule"), manager.Accept
 	if rule.Accepted {
 		accept, control = "Let the rule only observe", manager.Observe
 	}
 	unmeasured := pane.First(idle, p.unmeasured())
-	freeze, frost := "Freeze all rules", manager.Freeze
+	freeze, frost := i18n.Text("Freeze all rules"), manager.Freeze
 	if p.automation().Frozen {
 		freeze, frost = "Let rules run again", manager.Thaw
 	}
@@ -173,7 +173,7 @@ func (p *Pane) commands() (names []string) {
 	return names
 }
 
-func (p *Pane) noCommand() string {
+func (p *Pane) noCommand() i18n.Text {
 	if len(p.commands()) == 0 {
 		return "the application has no commands"
 	}
@@ -184,7 +184,7 @@ func (p *Pane) noCommand() string {
 func (p *Pane) choose() []pane.Intent {
 	c := pane.Pick{Title: "Run a command"}
 	for _, name := range p.commands() {
-		c.Options = append(c.Options, pane.Option{Title: name, Do: func() []pane.Intent { return p.run(name) }})
+		c.Options = append(c.Options, pane.Option{Title: i18n.Raw(name), Do: func() []pane.Intent { return p.run(name) }})
 	}
 	return []pane.Intent{c}
 }
@@ -202,7 +202,7 @@ func (p *Pane) run(name string) []pane.Intent {
 		return []pane.Intent{pane.Operate{Op: manager.RunCommand{Command: name}}}
 	}
 	return []pane.Intent{pane.Ask{
-		Title: "Parameters of " + name, Hint: "NAME=VALUE, separated by commas", Text: strings.Join(needed, "=, ") + "=",
+		Title: i18n.Textf("Parameters of %s", name), Hint: "NAME=VALUE, separated by commas", Text: strings.Join(needed, "=, ") + "=",
 		Then: func(text string) []pane.Intent {
 			given := command.ParseParameters(text)
 			if given == nil {
@@ -224,7 +224,7 @@ func (p *Pane) raise(r manager.RuleStatus) []pane.Intent {
 	}
 	event := r.Events[0]
 	return []pane.Intent{pane.Ask{
-		Title: "Report " + event, Hint: "the instance that reports it, such as /vm/server", Text: at,
+		Title: i18n.Textf("Report %s", event), Hint: "the instance that reports it, such as /vm/server", Text: at,
 		Then: func(path string) []pane.Intent {
 			return []pane.Intent{pane.Operate{Op: manager.Raise{Event: event, Path: strings.TrimSpace(path)}}}
 		},
@@ -244,7 +244,7 @@ func (p *Pane) measured() (path, quantity string) {
 	return "", ""
 }
 
-func (p *Pane) unmeasured() string {
+func (p *Pane) unmeasured() i18n.Text {
 	if path, _ := p.measured(); path == "" {
 		return "no instance has probes"
 	}
@@ -270,8 +270,8 @@ func (p *Pane) sharing(path string) string {
 func (p *Pane) askLoad() []pane.Intent {
 	path, quantity := p.measured()
 	return []pane.Intent{pane.Ask{
-		Title: "Set the load: " + quantity + " of " + path,
-		Hint:  "300, or 300 shared by " + p.sharing(path) + " over 10m",
+		Title: i18n.Textf("Set the load: %s of %s", quantity, path),
+		Hint:  i18n.Textf("300, or 300 shared by %s over 10m", p.sharing(path)),
 		Then: func(value string) []pane.Intent {
 			story, err := scenario.Parse("", "load "+path+" "+quantity+" "+value)
 			if len(story.Acts) == 1 && err == nil {
@@ -282,7 +282,7 @@ func (p *Pane) askLoad() []pane.Intent {
 			// The form of a whole line of a scenario is no help, because only its end is typed here.
 			var invalid *scenario.Error
 			if errors.As(err, &invalid) && !strings.Contains(invalid.Message, "PATH|") {
-				return []pane.Intent{pane.Tell{Text: invalid.Message, Problem: true}}
+				return []pane.Intent{pane.Tell{Text: i18n.Pending(invalid.Message), Problem: true}}
 			}
 			return []pane.Intent{pane.Tell{Text: "write a number, such as 300", Problem: true}}
 		},

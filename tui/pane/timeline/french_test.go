@@ -23,19 +23,9 @@ import (
 
 // Each operation and each fault has its French, with and without its optional argument.
 func TestOperationsAndFaultsInFrench(t *testing.T) {
-	optional, argument := regexp.MustCompile(` \[.*\]$`), regexp.MustCompile(`[A-Z][A-Z/=.,@]*[^ ]*`)
-	required := strings.NewReplacer("[", "", "]", "")
-	example := func(name string) string {
-		if strings.Contains(name, "PATH") || name == "MACHINE" {
-			return "/vm"
-		}
-		return "3"
-	}
-	for _, form := range append(operation.Table().Forms(), fault.Table().Forms()...) {
-		for _, syntax := range []string{optional.ReplaceAllString(form, ""), required.Replace(form)} {
-			if line := argument.ReplaceAllStringFunc(syntax, example); locale.French().Whole(line) == line {
-				t.Errorf("%q (%s) has no French: write it into internal/i18n/french_terminal.txt", line, form)
-			}
+	for _, format := range append(operation.Table().Formats(), fault.Table().Formats()...) {
+		if locale.In(diag.French, format) == format.String() {
+			t.Errorf("%q has no French: write it into present/locale/french", format)
 		}
 	}
 }
@@ -57,11 +47,13 @@ func TestRunInFrench(t *testing.T) {
 	}
 	w := simulator.New(result.App, simulator.Options{Seed: 1})
 	w.Tell(story)
+	english := regexp.MustCompile(`\b(the|of|for|and|is|was|has|by|its)\b`)
 	told := map[string]bool{"": true}
 	for i := range w.Trace().Len() {
-		text := w.Trace().At(i).Text
-		if !told[text] && (strings.Contains(text, " ") || w.Trace().At(i).Kind == trace.State) && locale.French().Whole(text) == text {
-			t.Errorf("%q is not in French", text)
+		e := w.Trace().At(i)
+		text, french := e.Text, locale.In(diag.French, e.Words)
+		if !told[text] && (strings.Contains(text, " ") || e.Kind == trace.State) && (french == text || english.MatchString(french)) {
+			t.Errorf("%q is not in French", french)
 		}
 		told[text] = true
 	}

@@ -2,7 +2,6 @@
 package timeline
 
 import (
-	"fmt"
 	"sort"
 	"strings"
 
@@ -46,7 +45,7 @@ func (p *Pane) Typing() bool { return p.typing }
 // Title includes the filter.
 func (p *Pane) Title() i18n.Text {
 	if p.filter != "" {
-		return fmt.Sprintf("Timeline /%s %d", p.filter, len(p.rows))
+		return i18n.Textf("Timeline /%s %d", p.filter, len(p.rows))
 	}
 	return "Timeline"
 }
@@ -228,7 +227,7 @@ func (p *Pane) Actions() []pane.Action {
 		}
 	}
 	e, some := p.Chosen()
-	none, path := "", ""
+	var none, path i18n.Text
 	if p.view == nil {
 		none = "nothing has run yet; press F5 to run the application"
 	}
@@ -239,7 +238,7 @@ func (p *Pane) Actions() []pane.Action {
 	if !some || e.Path == "" {
 		path = pane.First(none, "this entry is not about an instance")
 	}
-	to, compare := -1, "Compare this moment with now"
+	to, compare := -1, i18n.Text("Compare this moment with now")
 	if p.mark >= 0 {
 		to, compare = p.mark, "Compare with the marked moment"
 	}
@@ -370,7 +369,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 	if e.Problem {
 		style = t.Style(theme.Severe)
 	}
-	if text := t.Say(e.Text); text != word {
+	if text := t.Say(e.Words); text != word {
 		g.Put(x, y, cell.Cut(text, w-x, t.Glyphs().Ellipsis), style)
 	}
 	if p.inPast() && e.Seq > p.view.Past.Entry { // after the moment that is shown
@@ -391,8 +390,17 @@ func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role
 	default:
 		role = theme.Muted
 	}
-	if e.Kind == trace.Recipe {
-		return sign, t.Say(e.From + " recipe " + e.To), role
+	if format, ok := recipeEvents[e.To]; ok && e.Kind == trace.Recipe {
+		return sign, t.Say(format, e.From), role
 	}
-	return sign, t.Say(e.Kind), role
+	return sign, t.Say(pane.First(kindNames[e.Kind], i18n.Raw(e.Kind))), role
 }
+
+var (
+	recipeEvents = map[string]i18n.Text{
+		trace.Began: "%s recipe began", trace.Ended: "%s recipe ended", trace.Failed: "%s recipe failed",
+	}
+	kindNames = map[string]i18n.Text{
+		trace.Message: "message", trace.Operation: "operation", trace.Fault: "fault", trace.Machine: "machine", trace.Note: "note",
+	}
+)

@@ -122,7 +122,7 @@ func TestFilter(t *testing.T) {
 		t.Errorf("pasted: %d entries", p.list.Len)
 	}
 	keys(p, "esc")
-	if p.list.Len != 10 || p.Title() != "Timeline" {
+	if p.list.Len != 10 || p.Title().String() != "Timeline" {
 		t.Errorf("dropped: %d entries, %s", p.list.Len, p.Title())
 	}
 	filter(p, "tomcat")
@@ -229,14 +229,14 @@ func TestKeysAndMouse(t *testing.T) {
 	if got := keys(p, "enter"); len(got) != 2 || got[0] != (pane.Travel{Entry: 1}) {
 		t.Errorf("enter: %v", got)
 	}
-	if got := keys(p, "home", "w"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text, "not about an instance") {
+	if got := keys(p, "home", "w"); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "not about an instance") {
 		t.Errorf("w on an operation: %v", got)
 	}
 	if got := p.Update(tea.MouseClickMsg{Y: 5, Button: tea.MouseLeft}); len(got) != 1 || got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {
 		t.Errorf("a click: %v", got)
 	}
 	for _, key := range []string{"enter", "w", "/", "f"} {
-		if got := keys(New(), key); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text, "nothing has run yet") {
+		if got := keys(New(), key); len(got) != 1 || !strings.Contains(got[0].(pane.Tell).Text.String(), "nothing has run yet") {
 			t.Errorf("%s before a run: %v", key, got)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -22,7 +23,7 @@ func (p *Pane) objectActions() []pane.Action {
 
 // viewActions returns the actions that change what is shown.
 func (p *Pane) viewActions() []pane.Action {
-	empty := ""
+	var empty i18n.Text
 	if len(p.graph.Nodes) == 0 {
 		empty = "there is nothing to draw"
 	}
@@ -36,7 +37,7 @@ func (p *Pane) viewActions() []pane.Action {
 	if p.sel == "" && p.focus == "" {
 		around = pane.First(empty, "no box is selected")
 	}
-	clear := ""
+	var clear i18n.Text
 	if p.filter.text == "" && p.focus == "" && p.way == nil {
 		clear = "everything is shown"
 	}
@@ -56,7 +57,7 @@ func (p *Pane) viewActions() []pane.Action {
 
 // moveActions returns the actions that move the selection or the window.
 func (p *Pane) moveActions() []pane.Action {
-	empty := ""
+	var empty i18n.Text
 	if p.pic == nil || len(p.pic.Boxes) == 0 {
 		empty = "there is nothing to select"
 	}
@@ -66,17 +67,19 @@ func (p *Pane) moveActions() []pane.Action {
 	}
 	var out []pane.Action
 	for _, d := range []struct {
-		key, word string
-		side      diagram.Side
+		key            string
+		choose, scroll i18n.Text
+		side           diagram.Side
 	}{
-		{"up", "above", diagram.North},
-		{"down", "below", diagram.South},
-		{"left", "on the left", diagram.West},
-		{"right", "on the right", diagram.East},
+		{"up", "Select the box above", "Scroll up", diagram.North},
+		{"down", "Select the box below", "Scroll down", diagram.South},
+		{"left", "Select the box on the left", "Scroll left", diagram.West},
+		{"right", "Select the box on the right", "Scroll right", diagram.East},
 	} {
+		step, pan := func() []pane.Intent { return p.step(d.side) }, quiet(func() { p.pan(d.side, 3) })
 		out = append(out,
-			pane.Action{ID: "topology." + d.key, Key: d.key, Title: "Select the box " + d.word, Off: empty, Do: func() []pane.Intent { return p.step(d.side) }},
-			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: "Scroll " + d.key, Off: whole, Do: quiet(func() { p.pan(d.side, 3) })})
+			pane.Action{ID: "topology." + d.key, Key: d.key, Title: d.choose, Off: empty, Do: step},
+			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: d.scroll, Off: whole, Do: pan})
 	}
 	return append(out,
 		pane.Action{ID: "topology.next", Key: "tab", Title: "Select the next box", Off: empty, Do: func() []pane.Intent { return p.turn(1) }},
@@ -92,7 +95,7 @@ func quiet(do func()) func() []pane.Intent {
 }
 
 // target explains why the selected box has no operations.
-func (p *Pane) target() string {
+func (p *Pane) target() i18n.Text {
 	switch _, ok := p.statuses[p.sel]; {
 	case p.subject == types:
 		return "a component does not run; i: show the instances"
@@ -108,7 +111,7 @@ func (p *Pane) target() string {
 }
 
 // noText explains why the declaration of the selected box cannot be shown.
-func (p *Pane) noText() string {
+func (p *Pane) noText() i18n.Text {
 	if p.sel == "" {
 		return "no box is selected"
 	}
@@ -142,7 +145,7 @@ func (p *Pane) open() []pane.Intent {
 }
 
 // shows explains why an action is disabled if the subject is already shown.
-func (p *Pane) shows(s subject) string {
+func (p *Pane) shows(s subject) i18n.Text {
 	if p.subject == s {
 		return "they are already shown"
 	}

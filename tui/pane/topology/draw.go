@@ -7,6 +7,9 @@ import (
 	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/diagram/scene"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
@@ -47,7 +50,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // nothing explains why there is no picture, and how to get one.
-func (p *Pane) nothing() (reason, cure string) {
+func (p *Pane) nothing() (reason, cure i18n.Text) {
 	switch {
 	case p.app == nil:
 		return "No application is open.", "Press ^O to open one"
@@ -254,25 +257,26 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 		}
 	}
 	if needs := p.neighbours(p.sel, importsFrom); needs != "" {
-		out = append(out, fact{t.Say("needs " + needs), theme.Text})
+		out = append(out, fact{t.Say("needs %s", needs), theme.Text})
 	}
 	if users := p.neighbours(p.sel, exportsTo); users != "" {
-		out = append(out, fact{t.Say("needed by " + users), theme.Muted})
+		out = append(out, fact{t.Say("needed by %s", users), theme.Muted})
 	}
 	return out
 }
 
 // tally returns the number of boxes.
-func (p *Pane) tally() string {
-	word := map[subject]string{instances: "instance", types: "component"}[p.subject]
-	n := len(p.graph.Nodes)
-	if n != 1 {
-		word += "s"
+func (p *Pane) tally() i18n.Text {
+	n, shown := len(p.graph.Nodes), len(p.show().Nodes)
+	switch {
+	case p.subject == types && shown != n:
+		return i18n.Plural(n, "%[2]d of %[1]d component", "%[2]d of %[1]d components", shown)
+	case p.subject == types:
+		return i18n.Plural(n, "%d component", "%d components")
+	case shown != n:
+		return i18n.Plural(n, "%[2]d of %[1]d instance", "%[2]d of %[1]d instances", shown)
 	}
-	if shown := len(p.show().Nodes); shown != n {
-		return fmt.Sprintf("%d of %d %s", shown, n, word)
-	}
-	return fmt.Sprintf("%d %s", n, word)
+	return i18n.Plural(n, "%d instance", "%d instances")
 }
 
 // The two directions in which an edge is read.
@@ -280,23 +284,19 @@ func importsFrom(e diagram.Edge) (here, there string) { return e.From, e.To }
 func exportsTo(e diagram.Edge) (here, there string)   { return e.To, e.From }
 
 // Spoken returns the picture as text, with a line for each visible box, for the plain mode.
-func (p *Pane) Spoken() []string {
-	var lines []string
+func (p *Pane) Spoken() (lines []i18n.Text) {
 	for _, n := range p.show().Nodes {
-		line := n.ID
-		if word := p.word(n.ID); word != "" {
-			line += ": " + word
-		}
-		if n.Tag != "" {
-			line += "; " + n.Tag
+		parts := []i18n.Text{i18n.Join(": ", i18n.Raw(n.ID), p.word(n.ID))}
+		if s, ok := p.state(n.ID); ok {
+			parts = append(parts, present.RolloutTag(s))
 		}
 		if needs := p.neighbours(n.ID, importsFrom); needs != "" {
-			line += "; needs " + needs
+			parts = append(parts, i18n.Textf("needs %s", needs))
 		}
 		if users := p.neighbours(n.ID, exportsTo); users != "" {
-			line += "; needed by " + users
+			parts = append(parts, i18n.Textf("needed by %s", users))
 		}
-		lines = append(lines, line)
+		lines = append(lines, i18n.Join("; ", parts...))
 	}
 	return lines
 }
@@ -329,10 +329,10 @@ func (p *Pane) state(id string) (manager.Status, bool) {
 }
 
 // word returns the word for the state of an instance; "" if it is not in the run.
-func (p *Pane) word(id string) string {
+func (p *Pane) word(id string) i18n.Text {
 	s, ok := p.state(id)
 	if !ok {
 		return ""
 	}
-	return pane.LookAt(theme.Plain(), s).Word
+	return i18n.Pending(explain.Word(s))
 }

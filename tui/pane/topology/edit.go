@@ -1,17 +1,17 @@
 package topology
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
 // editActions returns the actions that change the declarations of what is shown.
 func (p *Pane) editActions() []pane.Action {
-	add, remove := "Add an instance", p.noText()
+	var add, remove i18n.Text = "Add an instance", p.noText()
 	if p.subject == types {
 		add, remove = "Allow another component on it", "delete the component in its file; press Enter to go there"
 	}
@@ -45,7 +45,7 @@ func (p *Pane) component() *model.Component {
 }
 
 // fruitless explains why nothing can be added.
-func (p *Pane) fruitless() string {
+func (p *Pane) fruitless() i18n.Text {
 	switch {
 	case p.result == nil:
 		return "no application is open"
@@ -62,7 +62,7 @@ func (p *Pane) fruitless() string {
 }
 
 // content explains why no import can be added to the selected box.
-func (p *Pane) content() string {
+func (p *Pane) content() i18n.Text {
 	t := p.component()
 	switch {
 	case t == nil:
@@ -79,19 +79,19 @@ func (p *Pane) add() []pane.Intent {
 		return p.addGuest()
 	}
 	var options []pane.Option
-	offer := func(title, detail string, do func() []pane.Intent) {
+	offer := func(title, detail i18n.Text, do func() []pane.Intent) {
 		options = append(options, pane.Option{Title: title, Detail: detail, Do: do})
 	}
 	if t := p.component(); t != nil {
 		for _, c := range p.app.Graph.Children(t) {
-			offer(c.Name, fmt.Sprintf("a child of %s", p.sel), func() []pane.Intent { return p.addTo(p.sel, c.Name) })
+			offer(i18n.Raw(c.Name), i18n.Textf("a child of %s", p.sel), func() []pane.Intent { return p.addTo(p.sel, c.Name) })
 		}
 	}
 	for _, c := range p.app.Graph.Roots() {
-		offer(c.Name, "a root instance", func() []pane.Intent { return p.addTo("", c.Name) })
+		offer(i18n.Raw(c.Name), "a root instance", func() []pane.Intent { return p.addTo("", c.Name) })
 	}
 	if p.noText() == "" {
-		offer(fmt.Sprintf("Copy of %s", p.sel), "with everything on it", p.addCopy)
+		offer(i18n.Textf("Copy of %s", p.sel), "with everything on it", p.addCopy)
 	}
 	if len(options) == 1 {
 		return options[0].Do()
@@ -101,9 +101,9 @@ func (p *Pane) add() []pane.Intent {
 
 // addTo asks for the name of a new instance, with a suggestion.
 func (p *Pane) addTo(parent, component string) []pane.Intent {
-	title := fmt.Sprintf("Add a %s on %s", component, parent)
+	title := i18n.Textf("Add a %s on %s", component, parent)
 	if parent == "" {
-		title = fmt.Sprintf("Add a %s", component)
+		title = i18n.Textf("Add a %s", component)
 	}
 	return p.named(title, parent, strings.ToLower(component), func(name string) pane.Intent {
 		return pane.Adds{Parent: parent, Component: component, Name: name}
@@ -112,13 +112,13 @@ func (p *Pane) addTo(parent, component string) []pane.Intent {
 
 func (p *Pane) addCopy() []pane.Intent {
 	cut := strings.LastIndexByte(p.sel, '/')
-	return p.named(fmt.Sprintf("Add a copy of %s", p.sel), p.sel[:cut], p.sel[cut+1:], func(name string) pane.Intent {
+	return p.named(i18n.Textf("Add a copy of %s", p.sel), p.sel[:cut], p.sel[cut+1:], func(name string) pane.Intent {
 		return pane.Copies{Path: p.sel, Name: name}
 	})
 }
 
 // named asks for a name below a parent. The suggestion is a name that neither the files nor the run use.
-func (p *Pane) named(title, parent, wish string, do func(name string) pane.Intent) []pane.Intent {
+func (p *Pane) named(title i18n.Text, parent, wish string, do func(name string) pane.Intent) []pane.Intent {
 	name := pane.Fresh(wish, func(name string) bool { return p.knows(parent+"/"+name) || refactor.Taken(p.result, parent, name) })
 	return []pane.Intent{pane.Ask{Title: title, Hint: "name of the new instance", Text: name, Then: func(name string) []pane.Intent {
 		return []pane.Intent{do(strings.TrimSpace(name))}
@@ -130,11 +130,12 @@ func (p *Pane) addGuest() []pane.Intent {
 	t := p.component()
 	var options []pane.Option
 	for _, c := range refactor.Guests(p.app.Graph, t) {
-		options = append(options, pane.Option{Title: c.Name, Detail: p.app.Graph.Installer(c), Do: func() []pane.Intent {
+		installer := i18n.Raw(p.app.Graph.Installer(c))
+		options = append(options, pane.Option{Title: i18n.Raw(c.Name), Detail: installer, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Enlists{Component: t.Name, List: "children", Entry: c.Name}}
 		}})
 	}
-	return []pane.Intent{pane.Pick{Title: fmt.Sprintf("Which component can also run on %s?", t.Name), Options: options}}
+	return []pane.Intent{pane.Pick{Title: i18n.Textf("Which component can also run on %s?", t.Name), Options: options}}
 }
 
 // imports lets the user choose an export of another component.
@@ -142,11 +143,11 @@ func (p *Pane) imports() []pane.Intent {
 	t := p.component()
 	var options []pane.Option
 	for _, i := range refactor.Importables(p.app.Graph, t) {
-		options = append(options, pane.Option{Title: i.Entry, Detail: i.Gives, Do: func() []pane.Intent {
+		options = append(options, pane.Option{Title: i18n.Raw(i.Entry), Detail: i18n.Pending(i.Gives), Do: func() []pane.Intent {
 			return []pane.Intent{pane.Enlists{Component: t.Name, List: "imports", Entry: i.Entry}}
 		}})
 	}
-	return []pane.Intent{pane.Pick{Title: fmt.Sprintf("What should %s also import?", t.Name), Options: options}}
+	return []pane.Intent{pane.Pick{Title: i18n.Textf("What should %s also import?", t.Name), Options: options}}
 }
 
 func (p *Pane) rename() []pane.Intent {

@@ -2,6 +2,7 @@
 package topology
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -75,18 +76,20 @@ func (p *Pane) Title() i18n.Text { return "Topology" }
 
 // State returns the subject and the zoom.
 func (p *Pane) State() i18n.Text {
-	text := map[subject]string{instances: "instances", types: "components"}[p.subject]
-	text += map[diagram.Zoom]string{diagram.Machines: ", machines only", diagram.Names: "", diagram.Details: ", with details"}[p.zoom]
+	parts := []i18n.Text{
+		map[subject]i18n.Text{instances: "instances", types: "components"}[p.subject],
+		map[diagram.Zoom]i18n.Text{diagram.Machines: "machines only", diagram.Details: "with details"}[p.zoom],
+	}
 	if p.focus != "" {
-		text += ", around " + p.focus
+		parts = append(parts, i18n.Textf("around %s", p.focus))
 	}
 	if p.filter.text != "" {
-		text += ", filter " + p.filter.text
+		parts = append(parts, i18n.Textf("filter %s", p.filter.text))
 	}
 	if p.way != nil {
-		text += ", how " + p.way.from + " depends on " + p.way.to
+		parts = append(parts, i18n.Textf("how %s depends on %s", p.way.from, p.way.to))
 	}
-	return text
+	return i18n.Join(", ", parts...)
 }
 
 // Update takes keys, mouse and notices.
@@ -156,20 +159,13 @@ func (p *Pane) refresh() {
 	if key.Equal(p.drawn) {
 		return
 	}
-	graph := key.Graph()
-	for i := range graph.Nodes {
-		n := &graph.Nodes[i]
-		n.Summary = p.look.Say(n.Summary)
-		for k, line := range n.Lines {
-			n.Lines[k] = p.look.Say(line)
-		}
-	}
+	graph := key.GraphIn(p.look.SayPlain)
 	p.stale = p.stale || !p.alike(graph) // most edits do not change the picture
 	p.drawn, p.graph = key, graph
 	p.renewWay()
 	if p.sel != "" && !p.knows(p.sel) {
 		// the box may return, for example after undo or when a name is complete
-		p.sel, p.wanted = "", pane.First(p.wanted, p.sel)
+		p.sel, p.wanted = "", cmp.Or(p.wanted, p.sel)
 	}
 	if p.wanted != "" && p.knows(p.wanted) {
 		p.sel, p.wanted = p.wanted, ""
@@ -226,7 +222,7 @@ func (p *Pane) show() diagram.Graph {
 		g = g.Around(p.focus)
 	}
 	if p.filter.text != "" {
-		g = g.Keep(func(n diagram.Node) bool { return p.filter.match(n, p.word(n.ID)) })
+		g = g.Keep(func(n diagram.Node) bool { return p.filter.match(n, p.word(n.ID).String()) })
 	}
 	return g
 }

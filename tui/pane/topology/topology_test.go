@@ -263,7 +263,7 @@ func TestRequestsInARun(t *testing.T) {
 	d := drive(t, 80, 24)
 	d.send(pane.Selected{Instance: "/app1/tomcat"})
 	d.keys("s")
-	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text, "F5") {
+	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text.String(), "F5") {
 		t.Errorf("without a run: %#v", d.out)
 	}
 	d.send(pane.Running{View: run(d.p.app)})
@@ -279,7 +279,7 @@ func TestRequestsInARun(t *testing.T) {
 	}
 	d.send(pane.Selected{Instance: "/back/mysql"})
 	d.keys("s")
-	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text, "it is started") {
+	if progress, ok := d.out[0].(pane.Tell); !ok || !strings.Contains(progress.Text.String(), "it is started") {
 		t.Errorf("start of a started one: %#v", d.out)
 	}
 }
@@ -326,7 +326,7 @@ func TestWayIsInSight(t *testing.T) {
 		d.send(pane.Selected{Instance: "/app2/tomcat/guestbook"})
 		d.keys("r")
 		for _, o := range d.out[0].(pane.Pick).Options {
-			if o.Title == "/back" {
+			if o.Title.String() == "/back" {
 				o.Do()
 			}
 		}

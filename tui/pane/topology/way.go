@@ -1,10 +1,9 @@
 package topology
 
 import (
-	"fmt"
-
 	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 )
@@ -17,7 +16,7 @@ type way struct {
 
 // wayAction returns the action that explains how the selected box depends on another one.
 func (p *Pane) wayAction() pane.Action {
-	off := ""
+	var off i18n.Text
 	switch {
 	case p.sel == "":
 		off = "no box is selected"
@@ -32,7 +31,7 @@ func (p *Pane) askWay() []pane.Intent {
 	from, chains := p.sel, p.graph.Chains(p.sel)
 	var near, rest []pane.Option
 	for _, n := range p.graph.Nodes {
-		o := pane.Option{Title: n.ID, Do: func() []pane.Intent { return p.showWay(from, n.ID) }}
+		o := pane.Option{Title: i18n.Raw(n.ID), Do: func() []pane.Intent { return p.showWay(from, n.ID) }}
 		switch steps := chains[n.ID]; {
 		case n.ID == from:
 		case steps == nil:
@@ -40,12 +39,12 @@ func (p *Pane) askWay() []pane.Intent {
 		default:
 			o.Detail = "directly"
 			if len(steps) > 1 {
-				o.Detail = fmt.Sprintf("in %d steps", len(steps))
+				o.Detail = i18n.Textf("in %d steps", len(steps))
 			}
 			near = append(near, o)
 		}
 	}
-	return []pane.Intent{pane.Pick{Title: fmt.Sprintf("How does %s depend on ...", from), Options: append(near, rest...)}}
+	return []pane.Intent{pane.Pick{Title: i18n.Textf("How does %s depend on ...", from), Options: append(near, rest...)}}
 }
 
 // showWay highlights the dependency between two boxes, in either direction.
@@ -54,9 +53,9 @@ func (p *Pane) showWay(from, to string) []pane.Intent {
 	steps := p.graph.Chains(from)[to]
 	if steps == nil {
 		if steps = p.graph.Chains(to)[from]; steps == nil {
-			return []pane.Intent{pane.Tell{Text: fmt.Sprintf("neither %s nor %s depends on the other", from, to)}}
+			return []pane.Intent{pane.Tell{Text: i18n.Textf("neither %s nor %s depends on the other", from, to)}}
 		}
-		told = []pane.Intent{pane.Tell{Text: fmt.Sprintf("%s does not depend on %s; it is the other way round", from, to)}}
+		told = []pane.Intent{pane.Tell{Text: i18n.Textf("%s does not depend on %s; it is the other way round", from, to)}}
 		from, to = to, from
 	}
 	p.clear()
@@ -122,7 +121,7 @@ func (p *Pane) aside(box int) bool { return p.way != nil && box < len(p.on) && !
 func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	line := func(y int, facts ...fact) { putFacts(g.Sub(cell.Rect{Y: y, W: w, H: 1}), t, facts) }
-	title := t.Say(fmt.Sprintf("%s depends on %s", p.way.from, p.way.to))
+	title := t.Say("%s depends on %s", p.way.from, p.way.to)
 	line(0, fact{title, theme.Strong}, fact{t.Say("Esc: close"), theme.Muted})
 	for i, s := range p.way.steps[:min(h-1, len(p.way.steps))] {
 		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + t.Say(sentence(s)), theme.Text}}
@@ -131,21 +130,21 @@ func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 			facts = append(facts, fact{look.Glyph + " " + look.Word, look.Role})
 		}
 		if s.Others > 0 {
-			facts = append(facts, fact{t.Say(fmt.Sprintf("%d more could give it", s.Others)), theme.Muted})
+			facts = append(facts, fact{t.Say("%d more could give it", s.Others), theme.Muted})
 		}
 		line(i+1, facts...)
 	}
 }
 
 // sentence returns the text of a step. Its subject is in the line above.
-func sentence(s diagram.Step) string {
+func sentence(s diagram.Step) i18n.Text {
 	switch {
 	case s.Link == diagram.Stands:
-		return fmt.Sprintf("runs on %s", s.To)
+		return i18n.Textf("runs on %s", s.To)
 	case s.Link == diagram.Holds:
-		return fmt.Sprintf("contains %s", s.To)
+		return i18n.Textf("contains %s", s.To)
 	case s.Optional:
-		return fmt.Sprintf("can import %s from %s", s.Label, s.To)
+		return i18n.Textf("can import %s from %s", s.Label, s.To)
 	}
-	return fmt.Sprintf("imports %s from %s", s.Label, s.To)
+	return i18n.Textf("imports %s from %s", s.Label, s.To)
 }

@@ -1,0 +1,38 @@
+package present
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// Drift describes what others changed at a machine.
+func Drift(d api.Drift) i18n.Text {
+	return i18n.Textf("%s: %s is %s, not %s", d.Path, DriftSubject(d), DriftValue(d.Has), DriftValue(d.Want))
+}
+
+// DriftSubject names what differs. Targets identify it by a keyword of the API, which a name may follow.
+func DriftSubject(d api.Drift) i18n.Text {
+	if keyword, name, _ := strings.Cut(d.What, " "); name != "" && namedSubjects[keyword] != "" {
+		return i18n.Textf(namedSubjects[keyword], name)
+	}
+	return cmp.Or(driftSubjects[d.What], i18n.Raw(d.What))
+}
+
+// DriftValue returns the expected or the actual value of a drift.
+func DriftValue(value string) i18n.Text { return cmp.Or(driftValues[value], i18n.Raw(value)) }
+
+var (
+	namedSubjects = map[string]i18n.Text{"label": "label %s", "volume": "volume %s", "disk": "disk %s"}
+	driftSubjects = map[string]i18n.Text{
+		"machine": "machine", "size": "size", "image": "image", "memory": "memory", "labels": "labels", "firewall": "firewall",
+		"address": "address", "public address": "public address", "security group": "security group",
+		"security groups": "[[drift]]security groups", "rules of the security group": "rules of the security group",
+	}
+	driftValues = map[string]i18n.Text{
+		api.Gone: "gone", "running": "running", "stopped": "stopped", "attached": "attached", "detached": "detached",
+		"none": "none",
+	}
+)
