@@ -35,7 +35,8 @@ func (w *World) react(e fsm.Effect) {
 		w.record(e)
 		w.requested(e.Op)
 	case manager.RolloutChanged:
-		w.note(trace.Entry{Kind: trace.Operation, Text: e.Words().String(), Problem: e.Rollout.Failed})
+		aborted := e.Rollout.State == manager.RolloutAborted
+		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Rollout.Failed, Aborted: aborted})
 	case manager.Outside:
 		w.errands = append(w.errands, e)
 		at := w.now + errandTime

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -19,12 +20,12 @@ func (m *Model) everywhere() []pane.Action {
 }
 
 // act returns an action that calls do.
-func act(id, key, title, off string, do func()) pane.Action {
+func act(id, key string, title, off i18n.Text, do func()) pane.Action {
 	return pane.Action{ID: id, Key: key, Title: title, Off: off, Do: func() []pane.Intent { do(); return nil }}
 }
 
 // wish returns an action with a single intent.
-func wish(id, key, title, off string, intent pane.Intent) pane.Action {
+func wish(id, key string, title, off i18n.Text, intent pane.Intent) pane.Action {
 	return pane.Action{ID: id, Key: key, Title: title, Off: off, Do: func() []pane.Intent { return []pane.Intent{intent} }}
 }
 
@@ -79,7 +80,7 @@ func (m *Model) screenActions() []pane.Action {
 	}
 }
 
-func (m *Model) zoomOff() string {
+func (m *Model) zoomOff() i18n.Text {
 	if sizeOf(m.layout.w, m.layout.h) <= narrow {
 		return "a pane is already in full screen"
 	}
@@ -87,14 +88,14 @@ func (m *Model) zoomOff() string {
 }
 
 func (m *Model) workActions() []pane.Action {
-	clean, sound := "", ""
+	var clean, sound i18n.Text
 	if len(m.snap.Dirty) == 0 {
 		clean = "everything is saved"
 	}
 	if len(m.snap.Problems) == 0 {
 		sound = "there is no problem"
 	}
-	current, cure := m.language.currentProblem(), "there is no problem here"
+	current, cure := m.language.currentProblem(), i18n.Text("there is no problem here")
 	if current != nil {
 		cure = ""
 		if len(m.language.cures.Titles(m.snap, *current, m.cfg.Language)) == 0 {
@@ -212,7 +213,7 @@ func (m *Model) help() {
 	m.push(overlay.Help([]overlay.Context{
 		{Title: focus.Title(), Actions: own},
 		{Title: "Everywhere", Actions: global},
-		{Title: m.prefs.withKeyNames("After ^K"), Actions: m.sheet()},
+		{Title: m.prefs.withUserKeys("After ^K"), Actions: m.sheet()},
 	}))
 }
 
@@ -223,7 +224,7 @@ func (m *Model) push(l overlay.Overlay) {
 
 // textActions returns the actions about all texts of the application.
 func (m *Model) textActions() []pane.Action {
-	none := ""
+	var none i18n.Text
 	if len(m.sessions.drafts.lost) == 0 {
 		none = "nothing was left unsaved"
 	}
@@ -239,7 +240,7 @@ func (m *Model) textActions() []pane.Action {
 
 // personalActions returns the actions about the terminal itself.
 func (m *Model) personalActions() []pane.Action {
-	file := ""
+	var file i18n.Text
 	if m.cfg.Settings.File == "" {
 		file = "this terminal has no file of settings"
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -64,7 +65,7 @@ var situations = map[string]func(d *desk){
 	"paused":   func(d *desk) { d.Keys("f5", "ctrl+k", "space") },
 	"lab": func(d *desk) {
 		app := d.m.snap.Result.App
-		d.m.runs.openLab(Lab{Name: "bench", Open: func(context.Context, string, func(string)) (live.Lab, error) {
+		d.m.runs.openLab(Lab{Name: "bench", Open: func(context.Context, string, func(i18n.Text)) (live.Lab, error) {
 			return &Bench{Session: session.New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)}, nil
 		}})
 		d.Send(nil)
@@ -115,9 +116,9 @@ func TestActionsAreWhole(t *testing.T) {
 				t.Errorf("%s: %+v is not whole", name, a)
 			case seen[a.ID]:
 				t.Errorf("%s: two actions are called %s", name, a.ID)
-			case strings.HasSuffix(a.Title, ".") || strings.ToUpper(a.Title[:1]) != a.Title[:1]:
+			case strings.HasSuffix(a.Title.String(), ".") || strings.ToUpper(a.Title.String()[:1]) != a.Title.String()[:1]:
 				t.Errorf("%s: the title of %s is %q", name, a.ID, a.Title)
-			case a.Off != "" && strings.HasSuffix(a.Off, "."):
+			case a.Off != "" && strings.HasSuffix(a.Off.String(), "."):
 				t.Errorf("%s: the reason of %s is %q", name, a.ID, a.Off)
 			}
 			seen[a.ID] = true
@@ -211,7 +212,7 @@ func TestDisabledActionsTellWhy(t *testing.T) {
 				continue
 			}
 			d.Keys(a.Key)
-			if !strings.Contains(d.m.message.Text, a.Off) {
+			if !strings.Contains(d.m.message.Text.String(), a.Off.String()) {
 				t.Errorf("%s: %s tells %q, the reason is %q", name, a.ID, d.m.message.Text, a.Off)
 			}
 		}
@@ -223,8 +224,8 @@ func TestOneNameForEachAction(t *testing.T) {
 	for _, say := range []func(string) string{func(s string) string { return s }, locale.French().Say} {
 		d := opened(t)
 		for _, a := range d.m.sheet() {
-			name := overlay.Name(say(a.Title))
-			if width := cell.Width(say(overlay.KeyName(a.Key)) + " " + name); width > 25 {
+			name := overlay.Name(say(a.Title.String()))
+			if width := cell.Width(say(overlay.KeyName(a.Key).String()) + " " + name); width > 25 {
 				t.Errorf("%s: %q is cut in the sheet", a.ID, name)
 			}
 			if !slices.ContainsFunc(d.m.commandItems(), func(it overlay.Item) bool { return it.Title == a.Title }) {

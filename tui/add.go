@@ -1,9 +1,9 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/text"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/environment/setup"
@@ -49,7 +50,7 @@ func (ap *applications) addComponent() {
 		dir := ap.ws.Dir()
 		ap.do(pane.Confirm{
 			Title: "Create an application in this folder?", Yes: true,
-			Lines: []string{"It gets the folders descriptor, graph and instances.", "Your files stay as they are."},
+			Lines: []i18n.Text{"It gets the folders descriptor, graph and instances.", "Your files stay as they are."},
 			Then: func() []pane.Intent {
 				ap.writeFiles("creating the application", func(context.Context) error { return create(dir) }, func() {
 					ap.ran("created the application", "new", "--empty", dir)
@@ -68,7 +69,7 @@ func (ap *applications) addComponent() {
 }
 
 // writeFiles changes files outside of the loop, reads the folder again, and then calls then.
-func (ap *applications) writeFiles(what string, write func(context.Context) error, then func()) {
+func (ap *applications) writeFiles(what i18n.Text, write func(context.Context) error, then func()) {
 	ap.runs.changeFiles(what, func(ctx context.Context) (setup.Changes, error) { return setup.Changes{}, write(ctx) }, then)
 }
 
@@ -85,7 +86,7 @@ func (ap *applications) listPackages() {
 			switch {
 			case ap.ws != ws:
 			case err != nil:
-				ap.runs.failed("adding a component", errors.New(sanitize.Plain(err.Error())))
+				ap.runs.failed("adding a component", err)
 			default:
 				ap.offer(forms)
 			}
@@ -97,7 +98,7 @@ func (ap *applications) offer(forms []*addForm) {
 	var items []overlay.Item
 	for _, f := range forms {
 		items = append(items, overlay.Item{
-			Title: f.title, Detail: oneLine(f.detail), Ours: f.name == edit.AppPackage,
+			Title: f.title, Detail: f.detail.MapRaw(oneLine),
 			Do: func() []pane.Intent { f.open(ap); return nil },
 		})
 	}
@@ -106,8 +107,9 @@ func (ap *applications) offer(forms []*addForm) {
 
 // addForm asks the questions about a package, and computes the change for each answer.
 type addForm struct {
-	name, title, detail string
-	fields              []overlay.Field // in English, with their first values
+	name          string
+	title, detail i18n.Text
+	fields        []overlay.Field // with their first values
 	// request returns what to do for some answers, and the arguments of the equivalent roboconf add.
 	request func(answers map[string]string) (do func(context.Context, *edit.Draft) error, args []string, err error)
 
@@ -121,16 +123,20 @@ type addForm struct {
 }
 
 // missingAnswer is an error that names a field without a value.
-type missingAnswer struct{ field, text string }
+type missingAnswer struct {
+	field string
+	text  i18n.Text
+}
 
-func (m missingAnswer) Error() string { return m.text }
+func (m missingAnswer) Error() string    { return m.text.String() }
+func (m missingAnswer) Words() i18n.Text { return m.text }
 
 func (f *addForm) open(ap *applications) {
 	f.ap, f.answers = ap, map[string]string{}
 	for _, field := range f.fields {
 		f.answers[field.ID] = field.Value
 	}
-	title := "Add " + f.name
+	title := i18n.Textf("Add %s", f.name)
 	if f.name == edit.AppPackage {
 		title = "Add your application"
 	}
@@ -164,7 +170,7 @@ func (f *addForm) compute(changed string) {
 			if f.change, f.args = c, args; err == nil {
 				f.wrong = ""
 			} else {
-				f.wrong = pane.First(f.wrong, changed)
+				f.wrong = cmp.Or(f.wrong, changed)
 			}
 			f.form.Show(f.content(err))
 		})
@@ -184,28 +190,23 @@ func draft(dir string, do func(context.Context, *edit.Draft) error) (*edit.Chang
 
 // content returns the translated fields with the notes of the change, or with an error.
 func (f *addForm) content(err error) overlay.FormContent {
-	look := f.ap.look
 	c := overlay.FormContent{Failed: err != nil, Wrong: f.wrong}
 	for _, field := range f.fields {
-		field.Label, field.Hint, field.Value = look.Say(field.Label), look.Say(field.Hint), f.answers[field.ID]
-		field.Choices = slices.Clone(field.Choices)
-		for i, choice := range field.Choices {
-			field.Choices[i].Detail = look.Say(choice.Detail)
-		}
+		field.Value = f.answers[field.ID]
 		c.Fields = append(c.Fields, field)
 	}
 	if m, is := errors.AsType[missingAnswer](err); is {
 		c.Wrong, c.Empty = m.field, true
 	}
 	if err != nil {
-		c.Lines = []string{look.SayWhole(sanitize.Plain(err.Error()))}
+		c.Lines = []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
 		return c
 	}
 	for _, caution := range f.change.Cautions {
-		c.Lines = append(c.Lines, "! "+look.SayWhole(oneLine(caution.String())))
+		c.Lines = append(c.Lines, i18n.Textf("! %s", caution.MapRaw(oneLine)))
 	}
 	for _, note := range f.change.Notes {
-		c.Lines = append(c.Lines, look.SayWhole(oneLine(note.String())))
+		c.Lines = append(c.Lines, note.MapRaw(oneLine))
 	}
 	return c
 }
@@ -230,20 +231,20 @@ func (f *addForm) preview() {
 func sightsOf(c *edit.Change) []pane.Sight {
 	summary := pane.Sight{Title: "Summary"}
 	for _, caution := range c.Cautions {
-		summary.Cautions = append(summary.Cautions, oneLine(caution.String()))
+		summary.Cautions = append(summary.Cautions, caution.MapRaw(oneLine))
 	}
 	for _, note := range c.Notes {
-		summary.Notes = append(summary.Notes, oneLine(note.String()))
+		summary.Notes = append(summary.Notes, note.MapRaw(oneLine))
 	}
 	var files, folders []pane.Sight
 	for _, file := range c.Files {
 		if folder := c.Folder(file); folder != "" {
-			if len(folders) == 0 || folders[len(folders)-1].Title != folder+"/" {
-				folders = append(folders, pane.Sight{Title: folder + "/"})
+			if len(folders) == 0 || folders[len(folders)-1].Title != i18n.Raw(folder+"/") {
+				folders = append(folders, pane.Sight{Title: i18n.Raw(folder + "/")})
 			}
 			s := &folders[len(folders)-1]
-			s.Notes = append(s.Notes, oneLine(file.Name))
-			s.Detail = count(len(s.Notes), "file", "files")
+			s.Notes = append(s.Notes, i18n.Raw(oneLine(file.Name)))
+			s.Detail = i18n.Plural(len(s.Notes), "%d file", "%d files")
 			continue
 		}
 		before, _ := textfile.Decode(file.Old)
@@ -251,7 +252,7 @@ func sightsOf(c *edit.Change) []pane.Sight {
 		rows := text.Compare(before, after, 2)
 		added, removed := text.Tally(rows)
 		files = append(files, pane.Sight{
-			Title: file.Name, Detail: fmt.Sprintf("+%d -%d", added, removed), Rows: func() []text.Row { return rows },
+			Title: i18n.Raw(file.Name), Detail: i18n.Textf("+%d -%d", added, removed), Rows: func() []text.Row { return rows },
 		})
 	}
 	return slices.Concat([]pane.Sight{summary}, files, folders)
@@ -259,17 +260,17 @@ func sightsOf(c *edit.Change) []pane.Sight {
 
 // write writes the change as one step that can be undone.
 func (f *addForm) write() {
-	ap, c, title := f.ap, f.change, "added "+f.name
+	ap, c, title := f.ap, f.change, i18n.Textf("added %s", f.name)
 	if off := ap.runs.jobs.busy(); off != "" {
 		ap.message = pane.Tell{Text: off, Problem: true}
 		ap.push(f.form)
 		return
 	}
-	ap.writeFiles("adding "+f.name, c.Write, func() {
+	ap.writeFiles(i18n.Textf("adding %s", f.name), c.Write, func() {
 		ap.ran(title, slices.Concat([]string{"add"}, f.args, []string{"--site", ap.ws.Dir()})...)
-		ap.message = pane.Tell{Text: title + "; ^K u undoes it"}
+		ap.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
 		if ap.runs.run == nil {
-			ap.message.Text = title + "; F5 runs the application, ^K u undoes it"
+			ap.message.Text = i18n.Textf("%s; F5 runs the application, ^K u undoes it", title)
 		}
 		step := &undoStep{title: title}
 		step.back = func() { ap.undoAdding(step, c) }
@@ -284,12 +285,12 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 	base := ap.snap.Result.Base
 	for _, file := range c.Files {
 		if name := path.Join(base, file.Name); ap.snap.Dirty[name] {
-			step.off, ap.message = false, pane.Tell{Text: "not undone: " + name + " has unsaved text", Problem: true}
+			step.off, ap.message = false, pane.Tell{Text: i18n.Textf("not undone: %s has unsaved text", name), Problem: true}
 			return
 		}
 	}
 	ap.writeFiles("undoing the change", c.Reversed().Write, func() {
-		ap.message = pane.Tell{Text: "undone: " + step.title}
+		ap.message = pane.Tell{Text: i18n.Textf("undone: %s", step.title)}
 		ap.followFiles()
 	})
 }

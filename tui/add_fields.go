@@ -3,7 +3,6 @@ package tui
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/catalogue/edit"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -100,7 +100,7 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 	}
 	for _, field := range serviceFields {
 		for _, p := range catalogue.Providers(field.ID) {
-			field.Choices = append(field.Choices, overlay.Choice{Value: p.Name, Detail: p.Description})
+			field.Choices = append(field.Choices, overlay.Choice{Value: p.Name, Detail: i18n.FromKey(p.Description)})
 		}
 		if field.Choices != nil {
 			field.Choices = append(field.Choices, overlay.Choice{Value: noService})
@@ -128,7 +128,7 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 	}
 	if typed := strings.TrimSpace(answers[countField]); typed != "" {
 		if a.Count, _ = strconv.Atoi(typed); a.Count < 1 {
-			return nil, nil, errors.New("the number of web processes is 1 or more")
+			return nil, nil, i18n.Errorf("the number of web processes is 1 or more")
 		}
 	}
 	var needs []string
@@ -150,7 +150,7 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 
 // serviceForm returns the form for a package: who gets a binding, and where its server runs.
 func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
-	f := &addForm{name: p.Name, title: p.Name, detail: p.Description}
+	f := &addForm{name: p.Name, title: i18n.Raw(p.Name), detail: i18n.FromKey(p.Description)}
 	example := p.Example()
 	if example.Binding != "" {
 		f.fields = append(f.fields, consumerField(r))
@@ -159,7 +159,7 @@ func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
 		on := overlay.Field{ID: onField, Label: "Machine", Hint: "for its server; by default the one that has it, or a new one"}
 		for at, i := range model.Walk(r.App.Instances) {
 			if c := r.App.Graph.Component(i.Component); c != nil && r.App.Graph.IsMachine(c) && i.Count <= 1 {
-				on.Choices = append(on.Choices, overlay.Choice{Value: at, Detail: i.Component})
+				on.Choices = append(on.Choices, overlay.Choice{Value: at, Detail: i18n.Raw(i.Component)})
 			}
 		}
 		f.fields = append(f.fields, on)
@@ -188,7 +188,7 @@ func consumerField(r *load.Result) overlay.Field {
 		if super := g.Component(c.Extends.Name); super == nil || r.PackageOf(super.File) != nil {
 			tops = append(tops, c.Name)
 		} else {
-			choice.Detail = "extends " + super.Name
+			choice.Detail = i18n.Textf("extends %s", super.Name)
 		}
 		field.Choices = append(field.Choices, choice)
 	}

@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -23,7 +24,7 @@ type applications struct {
 	welcome *welcome // nil while an application is open
 }
 
-func (ap *applications) dirtyOff() string {
+func (ap *applications) dirtyOff() i18n.Text {
 	if len(ap.snap.Dirty) > 0 {
 		return "save first"
 	}
@@ -44,7 +45,7 @@ func (ap *applications) settled(then func()) {
 func (ap *applications) opened(ws *workspace.Workspace, err error) {
 	switch {
 	case err == nil && ap.ws != nil && len(ap.snap.Dirty) > 0: // the user typed while the folder was being read
-		ap.message = pane.Tell{Text: "did not open " + ws.Dir() + ": save first", Problem: true}
+		ap.message = pane.Tell{Text: i18n.Textf("did not open %s: save first", ws.Dir()), Problem: true}
 	case err == nil:
 		ap.runs.confirmLeave(func() {
 			ap.sessions.saveState()
@@ -55,7 +56,7 @@ func (ap *applications) opened(ws *workspace.Workspace, err error) {
 			}
 		})
 	default:
-		ap.message = pane.Tell{Text: err.Error(), Problem: true}
+		ap.message = problem(err)
 	}
 }
 
@@ -75,7 +76,7 @@ func (ap *applications) openFolder(typed string) {
 			}
 			ap.do(pane.Confirm{
 				Title: "New application", Yes: true,
-				Lines: []string{dir + " does not exist.", "Create an application there?"},
+				Lines: []i18n.Text{i18n.Textf("%s does not exist.", dir), "Create an application there?"},
 				Then:  func() []pane.Intent { ap.create(typed); return nil },
 			})
 		})
@@ -92,7 +93,7 @@ func (ap *applications) expand(typed string) string {
 }
 
 // createOff explains why no application can be created; "" if one can.
-func (ap *applications) createOff() string {
+func (ap *applications) createOff() i18n.Text {
 	if ap.cfg.Create == nil {
 		return "this is not possible here"
 	}
@@ -117,7 +118,7 @@ func (ap *applications) create(typed string) {
 		ws, err := group.Add(dir)
 		return outcome(func() {
 			if err == nil {
-				ap.message = pane.Tell{Text: "created " + ws.Dir()}
+				ap.message = pane.Tell{Text: i18n.Textf("created %s", ws.Dir())}
 			}
 			ap.opened(ws, err)
 		})
@@ -129,7 +130,7 @@ func (ap *applications) remember(dir string) {
 	if remember := ap.cfg.Remember; remember != nil {
 		ap.later(func() tea.Msg {
 			if err := remember(dir); err != nil {
-				return outcome(func() { ap.message = pane.Tell{Text: err.Error(), Problem: true} })
+				return outcome(func() { ap.message = problem(err) })
 			}
 			return nil
 		})
@@ -143,17 +144,20 @@ func (ap *applications) others() []overlay.Item {
 		if ws == ap.ws {
 			continue
 		}
-		items = append(items, overlay.Item{Title: ws.Dir(), Detail: ws.Snapshot().Result.App.Descriptor.DisplayName, Do: func() []pane.Intent {
-			ap.opened(ws, nil)
-			ap.later(ap.texts.rescan(ws)) // an application that is not shown is not watched
-			return nil
-		}})
+		items = append(items, overlay.Item{
+			Title:  i18n.Raw(ws.Dir()),
+			Detail: i18n.Raw(ws.Snapshot().Result.App.Descriptor.DisplayName), Do: func() []pane.Intent {
+				ap.opened(ws, nil)
+				ap.later(ap.texts.rescan(ws)) // an application that is not shown is not watched
+				return nil
+			},
+		})
 	}
 	return items
 }
 
 // switchOff explains why no other application can be shown; "" if one can.
-func (ap *applications) switchOff() string {
+func (ap *applications) switchOff() i18n.Text {
 	if len(ap.cfg.Group.Workspaces()) < 2 {
 		return "no other application is open"
 	}

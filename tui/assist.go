@@ -1,12 +1,12 @@
 package tui
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/assist"
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/page"
@@ -40,7 +40,7 @@ func (lang *language) forget() { lang.trail, lang.search = nil, nil }
 
 // languageActions returns the actions for the name at the cursor.
 func (lang *language) languageActions() []pane.Action {
-	none := ""
+	var none i18n.Text
 	if lang.editor.Place().File == "" {
 		none = "no file is open: ^O opens one"
 	}
@@ -48,7 +48,7 @@ func (lang *language) languageActions() []pane.Action {
 	if none == "" && assist.Of(lang.editor.Place().File) == nil {
 		foreign = "this file is not part of the model"
 	}
-	code, unknown := lang.codeHere(), ""
+	code, unknown := lang.codeHere(), i18n.Text("")
 	if code == "" {
 		unknown = "there is no problem here"
 	}
@@ -100,7 +100,7 @@ func readable(markdown string) []overlay.Line {
 		} else {
 			l = "    " + strings.ReplaceAll(l, "\t", "    ")
 		}
-		lines = append(lines, overlay.Line{Text: l, Heading: heading, Verbatim: true})
+		lines = append(lines, overlay.Line{Text: i18n.Raw(l), Heading: heading})
 	}
 	return lines
 }
@@ -119,7 +119,7 @@ func (lang *language) references() {
 }
 
 // goTo jumps to the only place, or lets the user choose.
-func (lang *language) goTo(title string, spots []assist.Spot, none string) {
+func (lang *language) goTo(title i18n.Text, spots []assist.Spot, none i18n.Text) {
 	switch len(spots) {
 	case 0:
 		lang.message = pane.Tell{Text: none, Problem: true}
@@ -135,23 +135,23 @@ func (lang *language) goTo(title string, spots []assist.Spot, none string) {
 }
 
 func (lang *language) spotItem(s assist.Spot) overlay.Item {
-	item := overlay.Item{Title: s.File, Do: func() []pane.Intent { lang.jump(s); return nil }}
+	item := overlay.Item{Title: i18n.Raw(s.File), Do: func() []pane.Intent { lang.jump(s); return nil }}
 	text, ok := lang.querySnapshot().Text(s.File)
 	if s.Dir != "" || !ok {
-		item.Detail = s.Dir
+		item.Detail = i18n.Raw(s.Dir)
 		return item
 	}
 	lines := source.NewLines(text)
 	line := lines.Line(s.Span.Start)
-	item.Title = fmt.Sprintf("%s:%d", s.File, line)
-	item.Detail = strings.TrimSpace(lines.Span(line).Of(text))
+	item.Title = i18n.Textf("%s:%d", s.File, line)
+	item.Detail = i18n.Raw(strings.TrimSpace(lines.Span(line).Of(text)))
 	return item
 }
 
 // jump opens a place and remembers the current one.
 func (lang *language) jump(s assist.Spot) {
 	if s.Dir != "" {
-		lang.message = pane.Tell{Text: "it is in another application: " + s.Dir + "/" + s.File}
+		lang.message = pane.Tell{Text: i18n.Textf("it is in another application: %s/%s", s.Dir, s.File)}
 		return
 	}
 	lang.depart()
@@ -165,7 +165,7 @@ func (lang *language) depart() {
 	}
 }
 
-func (lang *language) backOff() string {
+func (lang *language) backOff() i18n.Text {
 	if len(lang.trail) == 0 {
 		return "there is no previous position"
 	}
@@ -186,28 +186,31 @@ func (lang *language) rename() { lang.renameAt(lang.editor.Place(), func(string)
 func (lang *language) renameAt(at source.Place, then func(to string)) {
 	span, word, err := refactor.Renamable(lang.querySnapshot(), at.File, at.Span.End)
 	if err != nil {
-		lang.message = pane.Tell{Text: err.Error(), Problem: true}
+		lang.message = problem(err)
 		return
 	}
 	if word == "" {
 		lang.message = pane.Tell{Text: "there is no name to change under the cursor"}
 		return
 	}
-	lang.do(pane.Ask{Title: "Rename " + word, Hint: "the new name, everywhere in the application", Text: word, Then: func(to string) []pane.Intent {
-		if to = strings.TrimSpace(to); to != "" && to != word {
-			lang.renameTo(source.Place{File: at.File, Span: span}, word, to, func() { then(to) })
-		}
-		return nil
-	}})
+	lang.do(pane.Ask{
+		Title: i18n.Textf("Rename %s", word), Hint: "the new name, everywhere in the application",
+		Text: word, Then: func(to string) []pane.Intent {
+			if to = strings.TrimSpace(to); to != "" && to != word {
+				lang.renameTo(source.Place{File: at.File, Span: span}, word, to, func() { then(to) })
+			}
+			return nil
+		},
+	})
 }
 
 func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 	r, err := refactor.Rename(lang.querySnapshot(), at.File, at.Span.Start, to)
 	if err != nil {
-		lang.message = pane.Tell{Text: err.Error(), Problem: true}
+		lang.message = problem(err)
 		return
 	}
-	title := fmt.Sprintf("%s is now called %s", word, to)
+	title := i18n.Textf("%s is now called %s", word, to)
 	if len(r.Recipes) == 0 {
 		lang.edits.changeThen(title, r.Change, then)
 		return
@@ -223,9 +226,9 @@ func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 }
 
 // mentions returns the lines of up to eight edits, so that the user can check them.
-func (lang *language) mentions(edits []source.Edit) []string {
+func (lang *language) mentions(edits []source.Edit) []i18n.Text {
 	const most = 8
-	var out []string
+	var out []i18n.Text
 	for _, e := range edits {
 		text, ok := lang.querySnapshot().Text(e.Place.File)
 		if !ok {
@@ -233,13 +236,13 @@ func (lang *language) mentions(edits []source.Edit) []string {
 		}
 		lines := source.NewLines(text)
 		n := lines.Line(e.Place.Span.Start)
-		line := fmt.Sprintf("%s:%d  %s", e.Place.File, n, strings.TrimSpace(lines.Span(n).Of(text)))
+		line := i18n.Textf("%s:%d  %s", e.Place.File, n, strings.TrimSpace(lines.Span(n).Of(text)))
 		if len(out) == 0 || out[len(out)-1] != line { // a line with several edits is listed once
 			out = append(out, line)
 		}
 	}
 	if more := len(out) - most; more > 1 {
-		out = append(out[:most], fmt.Sprintf("and %d lines more", more))
+		out = append(out[:most], i18n.Textf("and %d lines more", more))
 	}
 	return out
 }
@@ -249,18 +252,19 @@ func (lang *language) changes() {
 	at := lang.editor.Place()
 	var items []overlay.Item
 	for _, a := range refactor.Actions(lang.querySnapshot(), at.File, at.Span) {
-		title := a.Title.In(lang.cfg.Language)
-		items = append(items, overlay.Item{Title: title, Detail: lang.look.Say(kinds[a.Kind]), Do: func() []pane.Intent { lang.edits.change(title, a.Change); return nil }})
+		title := i18n.Raw(a.Title.In(lang.cfg.Language))
+		do := func() []pane.Intent { lang.edits.change(title, a.Change); return nil }
+		items = append(items, overlay.Item{Title: title, Detail: kinds[a.Kind], Do: do})
 	}
 	if items == nil {
-		lang.message = pane.Tell{Text: pane.First(lang.snap.Packaged(at.File).String(), "there are no refactorings here")}
+		lang.message = pane.Tell{Text: pane.First(lang.snap.Packaged(at.File), "there are no refactorings here")}
 		return
 	}
 	lang.push(overlay.NewChoiceOf("Refactor here", items))
 }
 
 // kinds maps kinds of changes to the words for them.
-var kinds = map[refactor.Kind]string{
+var kinds = map[refactor.Kind]i18n.Text{
 	refactor.QuickFix: "fix", refactor.FixFile: "fix", refactor.FixAll: "fix", refactor.Extract: "extract", refactor.MoveTo: "move",
 	refactor.Insert: "add", refactor.Rewrite: "rewrite",
 }
@@ -273,12 +277,12 @@ func (lang *language) format() {
 		return
 	}
 	if why := lang.snap.Packaged(file); why != "" {
-		lang.message = pane.Tell{Text: why.String(), Problem: true}
+		lang.message = pane.Tell{Text: why, Problem: true}
 		return
 	}
 	laid := assist.Of(file).Format(text)
 	if laid == text {
-		lang.message = pane.Tell{Text: file + " is already formatted"}
+		lang.message = pane.Tell{Text: i18n.Textf("%s is already formatted", file)}
 		return
 	}
 	lang.texts.replace(file, text, laid)
@@ -298,7 +302,7 @@ func (lang *language) codeHere() diag.Code {
 func (lang *language) explainCode(code diag.Code) {
 	p, ok := page.Of(code)
 	if !ok {
-		lang.message = pane.Tell{Text: "there is no explanation of " + string(code)}
+		lang.message = pane.Tell{Text: i18n.Textf("there is no explanation of %s", string(code))}
 		return
 	}
 	lines := readable(p.In(lang.cfg.Language))
@@ -306,18 +310,18 @@ func (lang *language) explainCode(code diag.Code) {
 	lines = append(lines, example(wrong, p.ShownWrong, p.Wrong)...)
 	lines = append(lines, example(right, p.ShownRight, p.Right)...)
 	lang.ran("asked what a problem means", "explain", string(code))
-	lang.push(overlay.NewPage(string(code), lines))
+	lang.push(overlay.NewPage(i18n.Raw(string(code)), lines))
 }
 
 func example(title string, shown []string, files map[string]string) []overlay.Line {
 	if len(shown) == 0 {
 		return nil
 	}
-	lines := []overlay.Line{{}, {Text: title, Heading: true}}
+	lines := []overlay.Line{{}, {Text: i18n.Raw(title), Heading: true}}
 	for _, name := range shown {
-		lines = append(lines, overlay.Line{Text: name, Off: true})
+		lines = append(lines, overlay.Line{Text: i18n.Raw(name), Off: true})
 		for l := range strings.SplitSeq(strings.TrimRight(page.Visible(files[name]), "\n"), "\n") {
-			lines = append(lines, overlay.Line{Text: "    " + strings.ReplaceAll(l, "\t", "    "), Verbatim: true})
+			lines = append(lines, overlay.Line{Text: i18n.Raw("    " + strings.ReplaceAll(l, "\t", "    "))})
 		}
 	}
 	return lines
@@ -359,7 +363,7 @@ func (lang *language) nextProblem() {
 	at, _ := p.Spot()
 	lang.depart()
 	lang.texts.openFile(pane.Open{File: at.File, Span: at.Span})
-	lang.message = pane.Tell{Text: p.Message(lang.cfg.Language)}
+	lang.message = pane.Tell{Text: i18n.Raw(p.Message(lang.cfg.Language))}
 }
 
 // renameSelected renames the selected box of the topology.

@@ -2,7 +2,6 @@ package tui
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -10,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/editor/autosave"
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -58,7 +58,7 @@ func (ss *sessions) autosave() {
 			ss.drafts.set, ss.drafts.kept = false, snap
 			if err != nil && !ss.drafts.mute {
 				ss.drafts.mute = true
-				ss.message = pane.Tell{Text: err.Error(), Problem: true}
+				ss.message = problem(err)
 			}
 		})
 	})
@@ -77,10 +77,10 @@ func (ss *sessions) switchDrafts(next *workspace.Workspace) {
 		if before != nil {
 			err = shelf.Keep(before)
 		}
-		lost, problem := shelf.Lost(next)
+		lost, unread := shelf.Lost(next)
 		return outcome(func() {
-			if err = errors.Join(err, problem); err != nil {
-				ss.message = pane.Tell{Text: err.Error(), Problem: true}
+			if err = errors.Join(err, unread); err != nil {
+				ss.message = problem(err)
 			}
 			if ss.ws == next && len(lost) > 0 {
 				ss.drafts.lost = lost
@@ -112,9 +112,9 @@ func (ss *sessions) finalSave() error {
 // offerLost offers to restore the unsaved text of the newest earlier process.
 func (ss *sessions) offerLost() {
 	d := ss.drafts.lost[0]
-	lines := []string{"The workbench ended on " + d.When.Format(time.DateTime) + " with unsaved changes:"}
+	lines := []i18n.Text{i18n.Textf("The workbench ended on %s with unsaved changes:", d.When.Format(time.DateTime))}
 	for _, t := range d.Texts {
-		lines = append(lines, "  "+t.File)
+		lines = append(lines, i18n.Textf("  %s", t.File))
 	}
 	ss.do(pane.Choose{Title: "Unsaved text of an earlier time", Lines: lines, Options: append([]pane.Action{
 		act("lost.look", "l", "Look at it first", "", func() { ss.lookAtLost(d) }),
@@ -138,7 +138,7 @@ func (ss *sessions) lookAtLost(d autosave.Draft) {
 			rows := text.Compare(doc.Text, t.Text, 3)
 			came, went := text.Tally(rows)
 			p.Sights = append(p.Sights, pane.Sight{
-				Title: t.File, Detail: fmt.Sprintf("lines: +%d -%d", came, went),
+				Title: i18n.Raw(t.File), Detail: i18n.Textf("lines: +%d -%d", came, went),
 				Rows: func() []text.Row { return rows },
 			})
 		}
@@ -156,7 +156,7 @@ func (ss *sessions) takeLost(d autosave.Draft) {
 				return
 			}
 			if err := ss.edits.changeAndShow("The unsaved text is back", change); err != nil {
-				ss.message = pane.Tell{Text: err.Error(), Problem: true}
+				ss.message = problem(err)
 				return
 			}
 			if conflicts > 0 {
@@ -174,7 +174,7 @@ func (ss *sessions) dropLost(d autosave.Draft) {
 		err := ss.cfg.Autosave.Forget(d)
 		return outcome(func() {
 			if err != nil {
-				ss.message = pane.Tell{Text: err.Error(), Problem: true}
+				ss.message = problem(err)
 				return
 			}
 			ss.message = pane.Tell{Text: "The unsaved text is dropped."}

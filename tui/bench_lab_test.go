@@ -5,12 +5,15 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -48,7 +51,7 @@ type Bench struct {
 	Names       []string       // that came with each operation, fault, plan and removal
 	typed       string
 
-	Restart func(context.Context, func(string)) (live.Lab, error) // of its plans
+	Restart func(context.Context, func(i18n.Text)) (live.Lab, error) // of its plans
 }
 
 func (b *Bench) rest() {
@@ -90,10 +93,11 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 	return func(ctx context.Context) (live.Plan, error) {
 		p, _ := find(ctx)
 		if len(b.View().Reasons) == 0 {
-			p.Steps, p.Doable = append(p.Steps, strings.Split(cmp.Or(b.First, "+ create everything  new"), "\n")...), p.Doable+1
+			p.Steps, p.Doable = append(p.Steps, PlanLines(strings.Split(cmp.Or(b.First, "+ create everything  new"),
+				"\n")...)...), p.Doable+1
 		}
 		if p.Untrusted = b.Uses != "" && len(p.Steps) > 0; p.Untrusted {
-			p.Steps = append([]string{b.Uses}, p.Steps...)
+			p.Steps = append(PlanLines(b.Uses), p.Steps...)
 		}
 		p.Restart = b.Restart
 		return b.withName(p), b.Refuses
@@ -112,7 +116,7 @@ func (b *Bench) ProposeReload(ctx context.Context) (live.Plan, error) {
 	p, err := b.Propose(b.text)(ctx)
 	p.Same = b.Same
 	for _, path := range b.Outdated {
-		p.Steps, p.Doable = append(p.Steps, "~ restart "+path), p.Doable+1
+		p.Steps, p.Doable = append(p.Steps, planline.Preparationf("restart %s", path)), p.Doable+1
 	}
 	return p, err
 }
@@ -143,9 +147,9 @@ func (b *Bench) Confirm(typed string) { b.typed = typed }
 
 // Accept applies the plan, starts everything and adds lines to the log.
 func (b *Bench) Accept(p live.Plan) live.Work {
-	return func(ctx context.Context, progress func(string)) error {
+	return func(ctx context.Context, progress func(i18n.Text)) error {
 		b.Uses, b.Names = "", append(b.Names, api.CallerOf(ctx).Confirmed)
-		progress("doing it: " + strings.Repeat("a long step, ", 10))
+		progress(i18n.Pending("doing it: " + strings.Repeat("a long step, ", 10)))
 		if b.Applying = ctx; b.During != nil {
 			b.During()
 		}
@@ -188,7 +192,7 @@ func (b *Bench) Drifts(context.Context) ([]live.Drift, error) { return b.Changed
 
 // Resolve records what was done about a change, which is gone then.
 func (b *Bench) Resolve(d live.Drift, choice string) live.Work {
-	return func(context.Context, func(string)) error {
+	return func(context.Context, func(i18n.Text)) error {
 		b.Choices = append(b.Choices, choice+" "+d.Path)
 		b.Changed = slices.DeleteFunc(slices.Clone(b.Changed), func(o live.Drift) bool { return o.Path == d.Path })
 		return b.Refuses
@@ -205,7 +209,7 @@ func (b *Bench) End() live.Work {
 func (b *Bench) Leave() live.Work { return b.over("left") }
 
 func (b *Bench) over(how string) live.Work {
-	return func(context.Context, func(string)) error {
+	return func(context.Context, func(i18n.Text)) error {
 		b.Left = how
 		return b.Refuses
 	}
@@ -213,3 +217,28 @@ func (b *Bench) over(how string) live.Work {
 
 func (b *Bench) Kind() live.Kind { return live.Deployment }
 func (b *Bench) Busy() bool      { return b.View().Moving() }
+
+// PlanLines returns lines of a plan whose kinds follow from their signs.
+func PlanLines(texts ...string) (lines []planline.Line) {
+	for _, text := range texts {
+		l := planline.Notef(i18n.Raw(text))
+		switch sign, _, _ := strings.Cut(text, " "); sign {
+		case "!":
+			l.Kind = planline.Warning
+		case "refused:":
+			l.Kind = planline.Refusal
+		case "+":
+			l.Kind = planline.Addition
+		case "~":
+			l.Kind = planline.Preparation
+		case "1", "2", "3":
+			l.Kind = planline.Step
+		}
+		if strings.HasPrefix(text, "machines expire") {
+			l.Topic = planline.Expiry
+		}
+		l.Path = regexp.MustCompile(`\B/\S+`).FindString(text)
+		lines = append(lines, l)
+	}
+	return lines
+}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -14,14 +16,14 @@ import (
 // branches are the runs of one simulation with a common history. One advances, the others are paused.
 type branches struct {
 	fresh func() session.World // creates a world in its initial state
-	name  string               // name of the advancing run
+	name  i18n.Text            // name of the advancing run
 	rest  []branch
 }
 
 // branch is a paused run.
 type branch struct {
 	sim  *session.Session
-	name string
+	name i18n.Text
 }
 
 // goOn continues a simulation from the displayed entry, with a change, as a new branch.
@@ -35,13 +37,13 @@ func (rs *runs) goOn(change ...scenario.Step) {
 		return
 	}
 	v := rs.past.view
-	name := "from " + pane.Clock(v.Now)
+	name := i18n.Textf("from %s", pane.Clock(v.Now))
 	for _, s := range change {
-		name += ", " + s.String()
+		name = i18n.Join(", ", name, stepText(s))
 	}
 	again := rs.sim.Again(rs.branches.fresh, v.Past.Entry)
 	var world session.World
-	rs.jobs.work("going back to "+pane.Clock(v.Now), func(ctx context.Context, _ func(string)) error {
+	rs.jobs.work(i18n.Textf("going back to %s", pane.Clock(v.Now)), func(ctx context.Context, _ func(i18n.Text)) error {
 		world = again()
 		return ctx.Err()
 	}, func(error) {
@@ -62,17 +64,17 @@ func (rs *runs) perform(steps []scenario.Step) {
 				r.path = pathOf(s.Op)
 			}
 			rs.run.Do(s.Op)
-			rs.ranStep("do", scenario.Words(s.Op))
+			rs.ranStep("do", s)
 		case scenario.Break:
 			if err := rs.run.Break(s.Fault); err != nil {
-				rs.message = pane.Tell{Text: err.Error(), Problem: true}
+				rs.message = problem(err)
 				return // later steps depend on it
 			}
-			rs.ranStep("fault", s.Fault.Fault())
-			r.expected = riskOf(s, nil) == disrupts
+			rs.ranStep("fault", s)
+			r.expected = consent.RiskOf(nil, s) == consent.Disrupts
 		case scenario.Load:
 			if err := rs.sim.Load(s); err != nil {
-				rs.message = pane.Tell{Text: err.Error(), Problem: true}
+				rs.message = problem(err)
 				return
 			}
 		}
@@ -81,11 +83,11 @@ func (rs *runs) perform(steps []scenario.Step) {
 }
 
 // addBranch makes a session the advancing run and pauses the previous one.
-func (rs *runs) addBranch(other *session.Session, name string) {
+func (rs *runs) addBranch(other *session.Session, name i18n.Text) {
 	rs.branches.rest = append(rs.branches.rest, branch{rs.sim, rs.branches.name})
 	rs.branches.name = name
 	rs.showSession(other)
-	rs.message = pane.Tell{Text: "another run goes on " + name + "; ^K h leads back to the one before"}
+	rs.message = pane.Tell{Text: i18n.Textf("another run goes on %s; ^K h leads back to the one before", name)}
 }
 
 // showSession displays another session.
@@ -101,24 +103,24 @@ func (rs *runs) changePast(change scenario.Step) bool {
 	if rs.past.view == nil {
 		return false
 	}
-	if off := rs.kind().Lacks(live.ChangePast).String(); off != "" {
+	if off := rs.kind().Lacks(live.ChangePast); off != "" {
 		rs.message = pane.Tell{Text: off}
 		return true
 	}
-	kept := "The run as it is now is kept: ^K h leads back to it."
+	kept := i18n.Text("The run as it is now is kept: ^K h leads back to it.")
 	if rs.past.record {
 		kept = "A simulation goes on from there; the file of the trace stays as it is."
 	}
 	rs.do(pane.Confirm{
-		Title: "Go on from " + pane.Clock(rs.past.view.Now) + " with a change?", Yes: true,
-		Lines: []string{change.String(), "", rs.prefs.withKeyNames(rs.look.Say(kept))},
+		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rs.past.view.Now)), Yes: true,
+		Lines: []i18n.Text{stepText(change), "", rs.prefs.withUserKeys(kept)},
 		Then:  func() []pane.Intent { rs.goOn(change); return nil },
 	})
 	return true
 }
 
 // branchesOff explains why there is no other run; "" if there is one.
-func (rs *runs) branchesOff() string {
+func (rs *runs) branchesOff() i18n.Text {
 	if len(rs.branches.rest) == 0 {
 		return "there is one run; a change to its past makes another"
 	}
@@ -132,11 +134,11 @@ func (rs *runs) chooseBranch() {
 		f := rs.branches.rest[i]
 		v := f.sim.View()
 		started := tallyOf(v).started
-		title := fmt.Sprintf("%s: %s, %d of %d started", f.name, pane.Clock(v.Now), started, len(v.Statuses))
+		title := i18n.Textf("%s: %s, %d of %d started", f.name, pane.Clock(v.Now), started, len(v.Statuses))
 		options = append(options, act(fmt.Sprintf("fork.%d", i), "", title, "", func() { rs.switchBranch(i) }))
 	}
 	rs.push(overlay.NewChoice(pane.Choose{
-		Title: "Runs of this simulation", Lines: []string{"This one: " + rs.branches.name}, Options: options,
+		Title: "Runs of this simulation", Lines: []i18n.Text{i18n.Textf("This one: %s", rs.branches.name)}, Options: options,
 	}))
 }
 
@@ -146,7 +148,7 @@ func (rs *runs) switchBranch(i int) {
 	rs.branches.rest[i] = branch{rs.sim, rs.branches.name}
 	rs.branches.name = f.name
 	rs.showSession(f.sim)
-	rs.message = pane.Tell{Text: "this is the run " + f.name}
+	rs.message = pane.Tell{Text: i18n.Textf("this is the run %s", f.name)}
 }
 
 // endBranch ends the current run and resumes the newest paused one. It returns false if there is none.
@@ -158,6 +160,9 @@ func (rs *runs) endBranch() bool {
 	f := rs.branches.rest[last]
 	rs.branches.rest, rs.branches.name = rs.branches.rest[:last], f.name
 	rs.showSession(f.sim)
-	rs.message = pane.Tell{Text: "that run has ended; this is the run " + f.name}
+	rs.message = pane.Tell{Text: i18n.Textf("that run has ended; this is the run %s", f.name)}
 	return true
 }
+
+// stepText returns the words of a step.
+func stepText(s scenario.Step) i18n.Text { return i18n.Textf("%s", s) }

@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/editor"
@@ -28,7 +28,7 @@ type edits struct {
 func (ed *edits) carryOut(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.Cure:
-		ed.change(i.Fix.Title.In(ed.cfg.Language), i.Fix.Change())
+		ed.change(i18n.Raw(i.Fix.Title.In(ed.cfg.Language)), i.Fix.Change())
 	case pane.Turned:
 		ed.followUndo(i)
 	case pane.Copies:
@@ -55,10 +55,10 @@ func (ed *edits) forget() { ed.steps = nil }
 
 // change applies a change as one step. ^Z in any of its files undoes the whole step, and saving one of them saves
 // all, including new and moved files.
-func (ed *edits) change(title string, c source.Change) { ed.changeThen(title, c, func() {}) }
+func (ed *edits) change(title i18n.Text, c source.Change) { ed.changeThen(title, c, func() {}) }
 
 // changeThen applies a change, then calls then.
-func (ed *edits) changeThen(title string, c source.Change, then func()) {
+func (ed *edits) changeThen(title i18n.Text, c source.Change, then func()) {
 	ws := ed.ws
 	ed.later(func() tea.Msg {
 		err := editable(ws, c.Edits) // reads files, so it runs outside of the loop
@@ -70,7 +70,7 @@ func (ed *edits) changeThen(title string, c source.Change, then func()) {
 				err = ed.changeAndShow(title, c)
 			}
 			if err != nil {
-				ed.message = pane.Tell{Text: fmt.Sprintf("%s: %v", title, err), Problem: true}
+				ed.message = pane.Tell{Text: i18n.Textf("%s: %v", title, err), Problem: true}
 				return
 			}
 			then()
@@ -82,7 +82,7 @@ func (ed *edits) changeThen(title string, c source.Change, then func()) {
 }
 
 // recode rewrites a file as UTF-8 on disk. Its text does not change, so nothing needs saving. ^K u undoes it.
-func (ed *edits) recode(title, file string) {
+func (ed *edits) recode(title i18n.Text, file string) {
 	ws := ed.ws
 	ed.later(func() tea.Msg {
 		snap, back, err := ws.Recode(file)
@@ -91,18 +91,18 @@ func (ed *edits) recode(title, file string) {
 			case ed.ws != ws:
 				return
 			case err != nil:
-				ed.message = pane.Tell{Text: err.Error(), Problem: true}
+				ed.message = problem(err)
 				return
 			}
 			ed.refresh(snap)
-			ed.message = pane.Tell{Text: title + "; ^K u undoes it"}
+			ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
 			ed.record(&undoStep{title: title, back: func() {
 				ed.later(func() tea.Msg {
 					snap, err := back()
 					return outcome(func() {
 						ed.refresh(snap)
-						if ed.message = (pane.Tell{Text: "undone: " + title}); err != nil {
-							ed.message = pane.Tell{Text: err.Error(), Problem: true}
+						if ed.message = (pane.Tell{Text: i18n.Textf("undone: %s", title)}); err != nil {
+							ed.message = problem(err)
 						}
 					})
 				})
@@ -123,7 +123,7 @@ func editable(ws *workspace.Workspace, edits []source.Edit) error {
 		case err != nil:
 			return err
 		case doc.ReadOnly != "":
-			return fmt.Errorf("%s: %s", name, doc.ReadOnly)
+			return i18n.Errorf("%s: %s", name, doc.ReadOnly)
 		}
 	}
 	return nil
@@ -132,7 +132,7 @@ func editable(ws *workspace.Workspace, edits []source.Edit) error {
 // undoStep is an applied change that can be undone in all of its files.
 type undoStep struct {
 	id    int
-	title string
+	title i18n.Text
 	files []changedFile
 	moves []source.Move
 	shape bool   // changes the model, so a run must be updated, also by undo
@@ -164,7 +164,7 @@ func (ed *edits) record(d *undoStep) {
 }
 
 // applyChange applies a change in memory, as one act of the workspace and one undo step in each file.
-func (ed *edits) applyChange(title string, c source.Change) (*undoStep, error) {
+func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error) {
 	before := ed.ws.Snapshot().FS
 	snap, err := ed.ws.Apply(c)
 	if err != nil {
@@ -233,7 +233,7 @@ func (ed *edits) beside(at source.Place) {
 
 // changeAndShow applies a change. The editor stays in the current file if the change affects it, otherwise it shows
 // the first changed place.
-func (ed *edits) changeAndShow(title string, c source.Change) error {
+func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
 	at := ed.editor.Place()
 	d, err := ed.applyChange(title, c)
 	if err != nil {
@@ -258,13 +258,13 @@ func (ed *edits) changeAndShow(title string, c source.Change) error {
 	}
 	switch {
 	case len(c.Files)+len(d.moves) > 0:
-		title = fmt.Sprintf("%s: %s", title, d.count())
+		title = i18n.Textf("%s: %s", title, d.count())
 	case len(d.files) > 1:
-		title = fmt.Sprintf("%s, in %d files", title, len(d.files))
+		title = i18n.Textf("%s, in %d files", title, len(d.files))
 	}
-	ed.message = pane.Tell{Text: fmt.Sprintf("%s; ^K u undoes it", title)}
+	ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
 	if len(c.Edits) > 0 && ed.layout.focus == "editor" {
-		ed.message.Text = fmt.Sprintf("%s; ^Z undoes it", title)
+		ed.message.Text = i18n.Textf("%s; ^Z undoes it", title)
 	}
 	return nil
 }
@@ -284,23 +284,23 @@ func after(edits []source.Edit, at int) int {
 }
 
 // count describes the numbers of changed, created and moved files.
-func (d *undoStep) count() string {
+func (d *undoStep) count() i18n.Text {
 	made := 0
 	for _, f := range d.files {
 		if f.made {
 			made++
 		}
 	}
-	var parts []string
+	var parts []i18n.Text
 	for _, p := range []struct {
 		n    int
-		what string
-	}{{len(d.files) - made, "changed"}, {made, "made"}, {len(d.moves), "moved"}} {
+		what i18n.Text
+	}{{len(d.files) - made, "%d changed"}, {made, "%d made"}, {len(d.moves), "%d moved"}} {
 		if p.n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", p.n, p.what))
+			parts = append(parts, i18n.Textf(p.what, p.n))
 		}
 	}
-	return strings.Join(parts, ", ")
+	return i18n.Join(", ", parts...)
 }
 
 // lastUndoable returns the last step that is not undone, or nil.
@@ -313,7 +313,7 @@ func (ed *edits) lastUndoable() *undoStep {
 	return nil
 }
 
-func (ed *edits) undoLastOff() string {
+func (ed *edits) undoLastOff() i18n.Text {
 	if ed.lastUndoable() == nil {
 		return "there is nothing to undo"
 	}
@@ -367,15 +367,15 @@ func (ed *edits) turn(d *undoStep, on bool) {
 	ed.moved(pane.Moved{Moves: act.Moves, Gone: act.Gone})
 	ed.refresh(snap)
 	ed.doAll(then)
-	ed.message = pane.Tell{Text: "undone: " + d.title}
+	ed.message = pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
 	if on {
-		ed.message.Text = "redone: " + d.title
+		ed.message.Text = i18n.Textf("redone: %s", d.title)
 	}
 	if left != nil {
-		ed.message = pane.Tell{Text: "not undone, because they changed since: " + strings.Join(left, ", "), Problem: true}
+		ed.message = pane.Tell{Text: i18n.Textf("not undone, because they changed since: %s", strings.Join(left, ", ")), Problem: true}
 	}
 	if err != nil {
-		ed.message = pane.Tell{Text: err.Error(), Problem: true}
+		ed.message = problem(err)
 	}
 	if d.shape {
 		ed.followText()

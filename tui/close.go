@@ -4,15 +4,17 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
 // closeActions returns the actions that end the work with a lab or an environment.
 func (rs *runs) closeActions() []pane.Action {
-	off := cmp.Or(rs.kind().Lacks(live.Close).String(), rs.jobs.busy())
+	off := cmp.Or(rs.kind().Lacks(live.Close), rs.jobs.busy())
 	return []pane.Action{
 		act("run.close", "", "Close the deployment: it keeps running", off, func() { rs.closeLab(func() {}) }),
 		act("run.destroy", "", "Destroy the deployment: remove its machines", off, rs.destroy),
@@ -24,22 +26,25 @@ func (rs *runs) askToEnd() {
 	where := rs.option.where()
 	keep := rs.labOption("end.close", "c", "Close: it keeps running", func() { rs.closeLab(func() {}) })
 	if rs.inEnvironment() {
-		rs.do(pane.Choose{Title: "Close " + where + "?", Options: []pane.Action{
+		rs.do(pane.Choose{Title: i18n.Textf("Close %s?", where), Options: []pane.Action{
 			keep,
 			rs.labOption("end.destroy", "x", "Destroy: remove its machines", rs.destroy),
 			act("end.stay", "n", "Cancel", "", func() {}),
 		}})
 		return
 	}
-	rs.do(pane.Choose{Title: "Undeploy everything in " + where + "?", Lines: rs.losses(""), Options: []pane.Action{
-		act("end.stay", "n", "No", "", func() {}),
-		rs.labOption("end.down", "y", "Yes", func() { rs.removeLab(func() {}) }),
-		keep,
-	}})
+	rs.do(pane.Choose{
+		Title: i18n.Textf("Undeploy everything in %s?", where), Lines: consent.Losses(rs.run.View(), ""),
+		Options: []pane.Action{
+			act("end.stay", "n", "No", "", func() {}),
+			rs.labOption("end.down", "y", "Yes", func() { rs.removeLab(func() {}) }),
+			keep,
+		},
+	})
 }
 
 // labOption returns an option of a dialog that has no effect once the open lab has ended.
-func (rs *runs) labOption(id, key, title string, do func()) pane.Action {
+func (rs *runs) labOption(id, key string, title i18n.Text, do func()) pane.Action {
 	lab := rs.lab
 	return act(id, key, title, "", func() {
 		if rs.lab == lab {
@@ -50,7 +55,10 @@ func (rs *runs) labOption(id, key, title string, do func()) pane.Action {
 
 // destroy asks for confirmation, then removes everything that was deployed. An environment needs its name.
 func (rs *runs) destroy() {
-	c := pane.Confirm{Title: "Destroy " + rs.option.where() + "?", Lines: rs.losses(""), Name: rs.option.Environment}
+	c := pane.Confirm{
+		Title: i18n.Textf("Destroy %s?", rs.option.where()), Lines: consent.Losses(rs.run.View(), ""),
+		Name: rs.option.Environment,
+	}
 	var keep []string
 	for _, s := range rs.run.View().Statuses {
 		if rs.run.View().Machines[s.Path].KeepsVolume {
@@ -58,7 +66,7 @@ func (rs *runs) destroy() {
 		}
 	}
 	if keep != nil {
-		c.Lines = append(c.Lines, "The volumes of "+api.Few(keep)+" stay, and cost until v removes them.")
+		c.Lines = append(c.Lines, i18n.Textf("The volumes of %s stay, and cost until v removes them.", api.Few(keep)))
 	}
 	rs.confirm(c, func() { rs.removeLab(func() {}) })
 }
@@ -70,21 +78,21 @@ func (rs *runs) confirmLeave(then func()) {
 		rs.closeLab(then)
 		return
 	}
-	c := pane.Choose{Title: "Leave " + rs.option.where() + "?"}
+	c := pane.Choose{Title: i18n.Textf("Leave %s?", rs.option.where())}
 	stay := act("leave.stay", "n", "Cancel", "", func() {})
-	keep := act("leave.keep", "k", "Keep the machines running; "+rs.option.again()+" opens them again", "", func() {
+	keep := act("leave.keep", "k", i18n.Textf("Keep the machines running; %s opens them again", rs.option.again()), "", func() {
 		rs.closeLab(then)
 	})
 	if rs.lostFile(rs.option) {
 		keep.Title = "Close: it keeps running"
 	}
 	c.Options = []pane.Action{keep, stay}
-	if costs := present.Costs(rs.lab.View().Waiting()).String(); costs != "" {
-		c.Lines = []string{costs}
+	if costs := present.Costs(rs.lab.View().Waiting()); costs != "" {
+		c.Lines = []i18n.Text{costs}
 	}
 	if !rs.inEnvironment() {
 		down := rs.labOption("leave.down", "t", "Undeploy it", func() { rs.removeLab(then) })
-		c.Lines, c.Options = rs.losses(""), []pane.Action{stay, down, keep}
+		c.Lines, c.Options = consent.Losses(rs.run.View(), ""), []pane.Action{stay, down, keep}
 	}
 	rs.do(c)
 }
@@ -96,12 +104,12 @@ func (rs *runs) closeLab(then func()) {
 		return
 	}
 	l := rs.option
-	after := rs.running(l, l.where()+" keeps running; "+l.again()+" opens it again")
+	after := rs.running(l, i18n.Textf("%s keeps running; %s opens it again", l.where(), l.again()))
 	runs := !rs.lab.View().Empty()
 	if !runs {
-		after = l.where() + " is closed"
+		after = i18n.Textf("%s is closed", l.where())
 	}
-	rs.endLab("leaving "+l.where(), rs.lab.Leave(), after, func() {
+	rs.endLab(i18n.Textf("leaving %s", l.where()), rs.lab.Leave(), after, func() {
 		rs.noteDeployed(l, runs)
 		then()
 	})
@@ -110,13 +118,13 @@ func (rs *runs) closeLab(then func()) {
 // removeLab removes everything that the open lab created, then calls then.
 func (rs *runs) removeLab(then func()) {
 	l, deployed := rs.option, rs.deployed()
-	after := l.where() + " is undeployed; " + l.again() + " runs it again"
+	after := i18n.Textf("%s is undeployed; %s runs it again", l.where(), l.again())
 	if rs.lostFile(l) {
-		after = "undeployed " + l.where()
+		after = i18n.Textf("undeployed %s", l.where())
 	}
-	rs.endLab("undeploying "+l.where(), rs.lab.End(), after, func() {
+	rs.endLab(i18n.Textf("undeploying %s", l.where()), rs.lab.End(), after, func() {
 		rs.noteDeployed(l, false)
-		rs.ran("undeployed "+l.where(), "down", deployed)
+		rs.ran(i18n.Textf("undeployed %s", l.where()), "down", deployed)
 		if l.Environment != "" {
 			rs.offerCleanup(l.Environment, false)
 		}
@@ -125,7 +133,7 @@ func (rs *runs) removeLab(then func()) {
 }
 
 // endLab runs the last task of a lab, then removes the run.
-func (rs *runs) endLab(what string, last live.Work, after string, then func()) {
+func (rs *runs) endLab(what i18n.Text, last live.Work, after i18n.Text, then func()) {
 	rs.jobs.work(what, last, func(err error) {
 		unclean, removed := errors.AsType[live.Unclean](err)
 		if err != nil && !removed {
@@ -134,10 +142,7 @@ func (rs *runs) endLab(what string, last live.Work, after string, then func()) {
 		}
 		rs.runEnded(after)
 		if removed {
-			for k, line := range unclean {
-				unclean[k] = rs.look.SayWhole(line)
-			}
-			rs.do(pane.Read{Title: "Removed, but not every recipe succeeded", Text: unclean.Error()})
+			rs.do(pane.Read{Title: "Removed, but not every recipe succeeded", Text: unclean.Words()})
 		}
 		then()
 	})

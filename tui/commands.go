@@ -3,16 +3,17 @@ package tui
 import (
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/tui/pane/commands"
 )
 
 // ran adds the command line that is equivalent to the last action to the Commands pane.
-func (sh *shared) ran(title string, words ...string) {
+func (sh *shared) ran(title i18n.Text, words ...string) {
 	sh.note(title, "roboconf "+shellword.Join(words...))
 }
 
-func (sh *shared) note(title, line string) {
+func (sh *shared) note(title i18n.Text, line string) {
 	if p := sh.panes["commands"]; p != nil {
 		p.Update(commands.Ran{Title: title, Line: line})
 	}

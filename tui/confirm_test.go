@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui"
@@ -194,7 +195,7 @@ func returnTo(t *testing.T, deployed func(p *labour) []tui.Deployment) *labour {
 func runningLab(refusal error) func(p *labour) []tui.Deployment {
 	return func(p *labour) []tui.Deployment {
 		return []tui.Deployment{{Lab: p.bench(), Attach: func(ctx context.Context) (live.Lab, error) {
-			lab, _ := p.open(ctx, "", func(string) {})
+			lab, _ := p.open(ctx, "", func(i18n.Text) {})
 			p.lab.Do(manager.DeployAndStart{})
 			return lab, refusal
 		}}}
@@ -259,7 +260,7 @@ func TestPromoteWithoutAnswerOfTheManager(t *testing.T) {
 func TestManagerRestartsAfterConfirmation(t *testing.T) {
 	p := push(t, 80, 24)
 	old := p.lab
-	old.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
+	old.Restart = func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 		return p.open(ctx, p.dir, progress)
 	}
 	p.countApps("2", "3")
@@ -290,7 +291,7 @@ func TestDestroyNamesRecipesThatFailed(t *testing.T) {
 func TestOutdatedRestartShowsTheNewPlan(t *testing.T) {
 	for want, before := range map[string]bool{"Nothing was changed": true, "Only the manager was restarted": false} {
 		p := push(t, 120, 40)
-		p.lab.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
+		p.lab.Restart = func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 			if before {
 				return nil, live.ErrOtherPlan
 			}

@@ -6,6 +6,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
@@ -19,7 +20,7 @@ var consoleViews = map[string]api.ConsoleView{
 
 // consoleAction opens the console of the deployment at the selected instance, with the view of the focused pane.
 func (rs *runs) consoleAction() pane.Action {
-	off := rs.kind().Lacks(live.Console).String()
+	off := rs.kind().Lacks(live.Console)
 	return act("run.console", "", "Open the web console", off, func() {
 		lab, browse := rs.lab, rs.cfg.Browse
 		page := api.ConsolePage{Path: rs.sel.Instance, View: consoleViews[rs.focusedID()]}
@@ -39,11 +40,11 @@ func (rs *runs) consoleAction() pane.Action {
 func (rs *runs) reportConsole(url string, err error) {
 	switch {
 	case url == "":
-		rs.message = pane.Tell{Text: err.Error(), Problem: true}
+		rs.message = problem(err)
 	case err != nil:
 		rs.do(pane.Confirm{
 			Title: "Copy the link to the console?", Yes: true,
-			Lines: []string{
+			Lines: []i18n.Text{
 				"No browser could be started.", "The link logs in once, within 10 minutes.", "roboconf open --print prints one.",
 			},
 			Then: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: url}} },

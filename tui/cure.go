@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"fmt"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -9,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -58,7 +58,7 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 				return
 			}
 			lines := append([]overlay.Line{{}, heading}, rs.remedyLines(c)...)
-			if v.Past != nil && rs.kind().Lacks(live.ChangePast).String() != "" {
+			if v.Past != nil && rs.kind().Lacks(live.ChangePast) != "" {
 				page.Amend(lines)
 				return
 			}
@@ -73,38 +73,38 @@ func (rs *runs) remedyLines(c whatif.Cure) []overlay.Line {
 	for i, one := range c.Changes {
 		text := remedyText(one)
 		if len(c.Changes) > 1 {
-			text = fmt.Sprintf("%d. %s", i+1, text)
+			text = i18n.Textf("%d. %s", i+1, text)
 		}
-		lines = append(lines, overlay.Line{Text: text}, overlay.Line{Text: "because " + rs.look.Say(one.Why.String()), Off: true})
+		lines = append(lines, overlay.Line{Text: text}, overlay.Line{Text: i18n.Textf("because %s", one.Why), Off: true})
 	}
-	return append(lines, overlay.Line{Text: fmt.Sprintf("Tried in a simulation: it is started after %s.", span(c.After)), Off: true})
+	return append(lines, overlay.Line{Text: i18n.Textf("Tried in a simulation: it is started after %s.", span(c.After)), Off: true})
 }
 
 // remedyText describes one change of a remedy.
-func remedyText(c whatif.Change) string {
+func remedyText(c whatif.Change) i18n.Text {
 	switch {
 	case c.Added != nil:
-		return fmt.Sprintf("Add %s/%s, of type %s, and start it", c.Added.Parent, c.Added.Name, c.Added.Component)
+		return i18n.Textf("Add %s/%s, of type %s, and start it", c.Added.Parent, c.Added.Name, c.Added.Component)
 	case c.Loosened != nil:
-		return fmt.Sprintf("Make the import of %s by %s optional", c.Loosened.Prefix, c.Loosened.Component)
+		return i18n.Textf("Make the import of %s by %s optional", c.Loosened.Prefix, c.Loosened.Component)
 	}
 	switch s := c.Steps[0].(type) {
 	case scenario.Do:
 		switch op := s.Op.(type) {
 		case manager.Request:
-			return "Start " + op.Path
+			return i18n.Textf("Start %s", op.Path)
 		case manager.DeployAndStart:
-			return fmt.Sprintf("Deploy and start %s, with everything on it", op.Path)
+			return i18n.Textf("Deploy and start %s, with everything on it", op.Path)
 		}
 	case scenario.Break:
 		switch f, _ := s.Fault.(fault.Heal); f.Machine {
 		case "":
 			return "End all faults"
 		default:
-			return "End the faults of the machine " + f.Machine
+			return i18n.Textf("End the faults of the machine %s", f.Machine)
 		}
 	}
-	return c.String()
+	return i18n.Textf("%s", c)
 }
 
 // applyRemedy applies a remedy. Changes of the model are made in the files and then applied to the run. A remedy for
@@ -112,7 +112,7 @@ func remedyText(c whatif.Change) string {
 func (rs *runs) applyRemedy(c whatif.Cure) {
 	past := rs.past.view != nil
 	var steps []scenario.Step
-	var words []string
+	var words []i18n.Text
 	for _, one := range c.Changes {
 		switch {
 		case past:
@@ -121,7 +121,8 @@ func (rs *runs) applyRemedy(c whatif.Cure) {
 			rs.edits.addInstance(pane.Adds{Parent: one.Added.Parent, Component: one.Added.Component, Name: one.Added.Name})
 		case one.Loosened != nil:
 			edits, err := refactor.Loosen(rs.snap.Result, one.Loosened.Component, one.Loosened.Prefix)
-			rs.edits.reshape(fmt.Sprintf("%s can do without %s now", one.Loosened.Component, one.Loosened.Prefix), pane.Selected{}, edits, err)
+			rs.edits.reshape(i18n.Textf("%s can do without %s now", one.Loosened.Component, one.Loosened.Prefix),
+				pane.Selected{}, edits, err)
 		default:
 			steps, words = append(steps, one.Steps...), append(words, remedyText(one))
 		}
@@ -130,13 +131,13 @@ func (rs *runs) applyRemedy(c whatif.Cure) {
 	case past:
 		rs.goOn(steps...)
 	case len(steps) > 0 && rs.run != nil:
-		rs.confirmSteps(steps, func() { rs.performUndoable(strings.Join(words, ", "), steps) })
+		rs.confirmSteps(steps, func() { rs.performUndoable(i18n.Join(", ", words...), steps) })
 	}
 }
 
 // performUndoable executes steps that can be undone. Undo returns a simulation to the state before them, and requests
 // the previous states in a lab.
-func (rs *runs) performUndoable(title string, steps []scenario.Step) {
+func (rs *runs) performUndoable(title i18n.Text, steps []scenario.Step) {
 	before, run, sim := rs.run.View(), rs.run, rs.sim
 	back := func() {
 		if rs.run != run {
@@ -145,7 +146,7 @@ func (rs *runs) performUndoable(title string, steps []scenario.Step) {
 		}
 		rs.operate(undoOps(before, steps)...)
 		if rs.top() == nil && !rs.message.Problem {
-			rs.message = pane.Tell{Text: "undoing: " + title}
+			rs.message = pane.Tell{Text: i18n.Textf("undoing: %s", title)}
 		}
 	}
 	if sim != nil {
@@ -163,10 +164,10 @@ func (rs *runs) performUndoable(title string, steps []scenario.Step) {
 	if rs.message.Problem {
 		return
 	}
-	rs.message = pane.Tell{Text: "on its way: " + title}
+	rs.message = pane.Tell{Text: i18n.Textf("on its way: %s", title)}
 	if sim != nil || len(undoOps(before, steps)) > 0 { // healing a machine cannot be undone
 		rs.edits.record(&undoStep{title: title, back: back})
-		rs.message.Text += "; ^K u undoes it"
+		rs.message.Text = i18n.Textf("%s; ^K u undoes it", rs.message.Text)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -38,7 +39,7 @@ func (rs *runs) findDeployments(environment string) {
 				rs.attach(found[at])
 			} else if len(found) > 0 && rs.run == nil && rs.message.Text == "" {
 				l := found[0].Lab
-				rs.message = pane.Tell{Text: rs.running(l, l.where()+" is deployed; "+l.again()+" opens it")}
+				rs.message = pane.Tell{Text: rs.running(l, i18n.Textf("%s is deployed; %s opens it", l.where(), l.again()))}
 			}
 		})
 	})
@@ -50,9 +51,9 @@ func (rs *runs) lostFile(l Lab) bool {
 }
 
 // running returns the usual message about a deployment, unless that has lost its file.
-func (rs *runs) running(l Lab, usual string) string {
+func (rs *runs) running(l Lab, usual i18n.Text) i18n.Text {
 	if rs.lostFile(l) {
-		return l.where() + " runs without its file; ^K 3 says what to do"
+		return i18n.Textf("%s runs without its file; ^K 3 says what to do", l.where())
 	}
 	return usual
 }
@@ -84,7 +85,7 @@ func (rs *runs) attach(d Deployment) {
 func (rs *runs) discard(lab live.Lab) {
 	leave := lab.Leave()
 	rs.later(func() tea.Msg {
-		_ = leave(context.Background(), func(string) {}) // the deployment is unchanged either way
+		_ = leave(context.Background(), func(i18n.Text) {}) // the deployment is unchanged either way
 		return nil
 	})
 }
@@ -98,7 +99,7 @@ func (rs *runs) noteDeployed(l Lab, deployed bool) {
 }
 
 // labOff explains why a kind of lab cannot be used; "" if it can. An application has one lab at a time.
-func (rs *runs) labOff(l Lab) string {
+func (rs *runs) labOff(l Lab) i18n.Text {
 	if slices.ContainsFunc(rs.deployedIn, func(d Lab) bool { return d.Environment == "" && d.Name != l.Name }) {
 		return "another lab exists"
 	}
@@ -124,12 +125,12 @@ func (rs *runs) forgetRemovedLab() {
 }
 
 // deployedTitle returns the text of the title while no run is open; "" if the application is not deployed.
-func (rs *runs) deployedTitle() string {
+func (rs *runs) deployedTitle() i18n.Text {
 	switch len(rs.deployedIn) {
 	case 0:
 		return ""
 	case 1:
-		return rs.deployedIn[0].where() + " is deployed"
+		return i18n.Textf("%s is deployed", rs.deployedIn[0].where())
 	}
-	return count(len(rs.deployedIn), "deployment", "deployments")
+	return i18n.Plural(len(rs.deployedIn), "%d deployment", "%d deployments")
 }

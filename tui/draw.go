@@ -9,7 +9,9 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/message"
@@ -89,9 +91,9 @@ func (m *Model) draw() {
 
 // drawTiny shows a message if the screen is too small.
 func (m *Model) drawTiny() {
-	text := m.look.Say(fmt.Sprintf("This terminal is %d by %d; the workbench needs 60 by 15.", m.layout.w, m.layout.h))
+	text := m.look.Say("This terminal is %d by %d; the workbench needs 60 by 15.", m.layout.w, m.layout.h)
 	if m.snap != nil {
-		text += " " + m.look.Say(count(len(m.snap.Problems), "problem", "problems")) + "."
+		text += " " + m.look.Say(i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems")) + "."
 	}
 	for y, line := range cell.Wrap(text, max(m.layout.w, 1)) {
 		m.grid.Put(0, y, line, m.look.Style(theme.Text))
@@ -192,7 +194,7 @@ func (m *Model) drawRun(left int) int {
 }
 
 // runHint names the key that brings the run up to date; "" if there is no need.
-func (m *Model) runHint(v *live.View) string {
+func (m *Model) runHint(v *live.View) i18n.Text {
 	behind := v.Behind && (!v.Rollout.HasSteps() || len(m.snap.Dirty) > 0) // until a rollout is done, the run differs from its files
 	switch {
 	case behind && m.runs.choosesFirst():
@@ -235,10 +237,10 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 		}
 	}
 	if v.Rollout.HasSteps() {
-		run += "  " + pane.RolloutProgress(t, v.Rollout)
+		run += "  " + t.Say(present.RolloutProgress(v.Rollout))
 	}
 	if n := len(v.Faults); n > 0 {
-		run += "  " + t.Say(count(n, "fault", "faults"))
+		run += "  " + t.Say(i18n.Plural(n, "%d fault", "%d faults"))
 	}
 	return run
 }
@@ -272,7 +274,7 @@ func (m *Model) drawSlot(s slot) {
 	for i, id := range s.panes {
 		tabs[i] = widget.Tab{Title: m.panes[id].Title(), Active: id == s.shown}
 	}
-	note := ""
+	var note i18n.Text
 	if st, ok := m.panes[s.shown].(pane.Noted); ok {
 		note = st.Note()
 	}
@@ -300,30 +302,30 @@ func (m *Model) drawSlot(s slot) {
 func (m *Model) drawStatus() {
 	t, y := m.look, m.layout.h-1
 	m.grid.Fill(cell.Rect{Y: y, W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
-	text, role := m.message.Text, theme.Text
+	status, role := m.message.Text, theme.Text
 	if m.message.Problem {
 		role = theme.Severe
 	}
-	if text == "" {
-		text = m.state()
+	if status == "" {
+		status = m.state()
 	}
 	if m.message.Cause != nil && m.top() == nil {
-		text += "  " + m.causeHint()
+		status = i18n.Join("  ", status, m.causeHint())
 	}
 	room := m.layout.w - 2
 	keys := m.hints()
 	if m.message.Text == "" {
-		room = max(m.layout.w/2, m.layout.w-2-width(keys))
+		room = max(m.layout.w/2, m.layout.w-2-m.keysWidth(keys))
 		if kept := slices.DeleteFunc(slices.Clone(keys), func(a pane.Action) bool { return !a.Main }); len(kept) > 0 {
-			room = min(room, max(m.layout.w-4-width(kept), 12))
+			room = min(room, max(m.layout.w-4-m.keysWidth(kept), 12))
 		}
 	}
-	text, style := m.prefs.withKeyNames(t.Say(text)), t.On(t.Style(role), theme.Status)
+	text, style := m.prefs.withKeyNames(t.Say(status)), t.On(t.Style(role), theme.Status)
 	if m.message.Problem && m.top() == nil && cell.Width(text) > room {
 		text = m.drawAboveStatus(cell.Wrap(text, room), style)
 	}
 	x := m.grid.Put(1, y, cell.Cut(text, room, t.Glyphs().Ellipsis), style) + 3
-	for x+width(keys) > m.layout.w && len(keys) > 0 {
+	for x+m.keysWidth(keys) > m.layout.w && len(keys) > 0 {
 		keys = without(keys)
 	}
 	m.drawKeys(y, keys, t.On(t.Style(theme.StatusKey), theme.Status), t.Style(theme.Status))
@@ -331,19 +333,19 @@ func (m *Model) drawStatus() {
 
 // drawKeys draws clickable keys with their titles at the end of a line, and returns their first column.
 func (m *Model) drawKeys(y int, keys []pane.Action, key, title cell.Style) int {
-	left := m.layout.w - width(keys)
+	left := m.layout.w - m.keysWidth(keys)
 	x := left
 	for _, a := range keys {
 		from := x
 		x = m.grid.Put(x, y, a.Key, key)
-		x = m.grid.Put(x+1, y, a.Title, title) + 2
+		x = m.grid.Put(x+1, y, m.look.Say(a.Title), title) + 2
 		m.clickAreas = append(m.clickAreas, clickArea{y, from, x - 1, a.Do})
 	}
 	return left
 }
 
 // causeHint names the key that opens the cause of the problem in the status line; see opensCause.
-func (m *Model) causeHint() string {
+func (m *Model) causeHint() i18n.Text {
 	if types(m.panes[m.layout.focus]) {
 		return "(F8 opens it)"
 	}
@@ -363,27 +365,27 @@ func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
 }
 
 // state returns the text of the status bar when there is no message.
-func (m *Model) state() string {
-	var parts []string
+func (m *Model) state() i18n.Text {
+	var parts []i18n.Text
 	if s, ok := m.panes[m.layout.focus].(pane.Stated); ok && s.State() != "" {
 		parts = append(parts, s.State())
 	} else if m.sel.Instance != "" {
-		parts = append(parts, m.sel.Instance)
+		parts = append(parts, i18n.Raw(m.sel.Instance))
 	} else if m.sel.Type != "" {
-		parts = append(parts, m.sel.Type)
+		parts = append(parts, i18n.Raw(m.sel.Type))
 	}
 	switch n := len(m.snap.Dirty); {
 	case n == 1 && m.layout.focus == "editor" && m.snap.Dirty[m.editor.Place().File]:
 		// the pane already shows it
 	case n > 0:
-		parts = append(parts, fmt.Sprintf("%d unsaved", n))
+		parts = append(parts, i18n.Textf("%d unsaved", n))
 	default:
 		parts = append(parts, "saved")
 	}
 	if m.texts.watched {
 		parts = append(parts, "watching")
 	}
-	return strings.Join(parts, "   ")
+	return i18n.Join("   ", parts...)
 }
 
 // hints returns the keys for the status bar: enabled ones of the focused pane, then global ones.
@@ -391,7 +393,10 @@ func (m *Model) hints() []pane.Action {
 	if m.top() != nil {
 		return nil // the overlay gets all keys, and shows its own
 	}
-	short := map[string]string{"app.help": "help", "app.palette": "commands", "run.start": "run", "problems.next": "next problem", "app.next": "next pane", "app.quit": "quit"}
+	short := map[string]i18n.Text{
+		"app.help": "help", "app.palette": "commands", "run.start": "run", "problems.next": "next problem",
+		"app.next": "next pane", "app.quit": "quit",
+	}
 	order := []string{"app.help", "app.palette", "run.start", "problems.next", "app.next", "app.quit"}
 	if m.runs.run != nil {
 		order = []string{"app.help", "app.palette", "run.start", "app.next", "app.quit"}
@@ -409,7 +414,7 @@ func (m *Model) hints() []pane.Action {
 	}
 	for _, id := range order {
 		if a := byID[id]; a.Off == "" {
-			a.Title = m.look.Say(short[id])
+			a.Title = short[id]
 			a.Main = id == "app.help" && len(keys) > 0 && keys[0].Main // it is kept with them
 			keys = append(keys, a)
 		}
@@ -424,7 +429,7 @@ func (m *Model) hints() []pane.Action {
 func (m *Model) paneHints() []pane.Action {
 	var main, letters []pane.Action
 	for _, a := range m.prefs.withKeys(m.panes[m.layout.focus].Actions()) {
-		a.Title = locale.Lower(m.look.Say(a.Title))
+		a.Title = i18n.Raw(locale.Lower(m.look.Say(a.Title)))
 		switch {
 		case a.Off != "" || a.Key == "":
 		case a.Main:
@@ -446,10 +451,10 @@ func without(keys []pane.Action) []pane.Action {
 }
 
 // width returns the number of columns of keys in the status bar.
-func width(keys []pane.Action) int {
+func (m *Model) keysWidth(keys []pane.Action) int {
 	n := 0
 	for _, a := range keys {
-		n += cell.Width(a.Key) + 1 + cell.Width(a.Title) + 2
+		n += cell.Width(a.Key) + 1 + cell.Width(m.look.Say(a.Title)) + 2
 	}
 	return n
 }

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -11,7 +12,7 @@ func (pf *preferences) editorPreferences() pane.Manner {
 
 // editorPreferenceActions returns the actions that change the editor's settings.
 func (pf *preferences) editorPreferenceActions() []pane.Action {
-	title, next := "Wrap long lines", "on"
+	title, next := i18n.Text("Wrap long lines"), "on"
 	if pf.editorPreferences().Wrap {
 		title, next = "Cut long lines", "off"
 	}

@@ -29,8 +29,8 @@ func (p *labour) offersStaging() {
 	steps := []string{"+ create everything  new"}
 	p.foresees = func(context.Context, string) (live.Preflight, error) {
 		return live.Preflight{Destinations: []live.Destination{
-			{Lab: "staging", Environment: "staging", Title: "staging: 10.0.0.11", Steps: steps},
-			{Lab: "bench", Title: "Containers of this host", Steps: steps},
+			{Lab: "staging", Environment: "staging", Title: "staging: 10.0.0.11", Steps: tui.PlanLines(steps...)},
+			{Lab: "bench", Title: "Containers of this host", Steps: tui.PlanLines(steps...)},
 		}}, nil
 	}
 }

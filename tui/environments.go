@@ -8,9 +8,8 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
-	"github.com/roboconf/workbench/model/properties"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -29,13 +28,12 @@ func (rs *runs) environmentActions() []pane.Action {
 }
 
 func (rs *runs) chooseKind() {
-	c := pane.Choose{Title: "Add a destination", Lines: []string{"Where do its machines come from?"}}
+	c := pane.Choose{Title: "Add a destination", Lines: []i18n.Text{"Where do its machines come from?"}}
 	taken := ""
 	for _, k := range setup.Kinds() {
 		key := strings.TrimLeft(k.Name, taken)[:1] // its first letter that is free
 		taken += key
-		title := locale.In(rs.cfg.Language, k.Title)
-		c.Options = append(c.Options, act("destination."+k.Name, key, title, "", func() { rs.fillIn(k) }))
+		c.Options = append(c.Options, act("destination."+k.Name, key, k.Title, "", func() { rs.fillIn(k) }))
 	}
 	rs.do(c)
 }
@@ -53,7 +51,7 @@ type destinationForm struct {
 // fillIn opens the form for an environment of a kind.
 func (rs *runs) fillIn(k setup.Kind) {
 	f := &destinationForm{rs: rs, app: rs.cfg.Setup(rs.ws.Dir()), draft: setup.Draft{Kind: k}}
-	f.Form = overlay.NewForm(locale.In(rs.cfg.Language, k.Title), "Add it and show the plan", "Reading the defaults...",
+	f.Form = overlay.NewForm(k.Title, "Add it and show the plan", "Reading the defaults...",
 		overlay.FormActions{Retry: f.propose, Accept: f.write, Change: func(id, value string) {
 			f.answers[target.Topic(id)] = value
 			f.propose()
@@ -85,20 +83,20 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 	for _, field := range f.draft.Fields {
 		value, detail := field.Shown()
 		row := overlay.Field{
-			ID: string(field.Topic), Label: field.Label, Hint: field.Hint,
-			Value: oneLine(value), Detail: oneLine(detail), Secret: field.Topic == target.TopicPassword,
+			ID: string(field.Topic), Label: i18n.FromKey(field.Label), Hint: i18n.FromKey(field.Hint),
+			Value: oneLine(value), Detail: i18n.Pending(detail).MapRaw(oneLine), Secret: field.Topic == target.TopicPassword,
 		}
 		for _, choice := range field.Choices {
-			value, detail := oneLine(choice.Value), oneLine(choice.Detail)
+			value, detail := oneLine(choice.Value), i18n.Pending(choice.Detail).MapRaw(oneLine)
 			row.Choices = append(row.Choices, overlay.Choice{Value: value, Detail: detail})
 		}
 		c.Fields = append(c.Fields, row)
 	}
 	for _, line := range f.draft.Summary {
-		c.Lines = append(c.Lines, sanitize.Plain(line))
+		c.Lines = append(c.Lines, i18n.Pending(line).MapRaw(sanitize.Plain))
 	}
 	if err := f.draft.Err; err != nil {
-		c.Failed, c.Lines = true, []string{f.rs.look.SayWhole(sanitize.Plain(err.Error()))}
+		c.Failed, c.Lines = true, []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
 	}
 	if m, is := errors.AsType[*setup.Mistake](f.draft.Err); is {
 		c.Wrong, c.Empty = string(m.Topic), m.Missing && m.Err == nil
@@ -118,22 +116,22 @@ func (f *destinationForm) write() {
 		}
 	}
 	write := func(context.Context) (setup.Changes, error) { return f.app.Write(draft) }
-	rs.changeFiles("adding "+name, write, func() {
-		rs.ran("added the destination "+name, command...)
+	rs.changeFiles(i18n.Textf("adding %s", name), write, func() {
+		rs.ran(i18n.Textf("added the destination %s", name), command...)
 		rs.showPromote()
 		rs.panes["promote"].Update(promote.Added(name))
-		rs.message = pane.Tell{Text: "added " + name + "; e opens its files"}
+		rs.message = pane.Tell{Text: i18n.Textf("added %s; e opens its files", name)}
 	})
 }
 
 // changeFiles changes the files of environments outside of the loop, and reads the folder again. It shows the notes of
 // the change.
 func (rs *runs) changeFiles(
-	what string, change func(context.Context) (setup.Changes, error), then func(),
+	what i18n.Text, change func(context.Context) (setup.Changes, error), then func(),
 ) {
 	ws := rs.ws
 	var c setup.Changes
-	rs.jobs.work(what, func(ctx context.Context, _ func(string)) (err error) {
+	rs.jobs.work(what, func(ctx context.Context, _ func(i18n.Text)) (err error) {
 		c, err = change(ctx)
 		return err
 	}, func(err error) {
@@ -144,11 +142,11 @@ func (rs *runs) changeFiles(
 					return
 				}
 				if err != nil {
-					rs.failed(what, errors.New(sanitize.Plain(properties.Message(err, rs.cfg.Language))))
+					rs.failed(what, err)
 					return
 				}
 				if then(); c.Notes != nil {
-					rs.do(pane.Read{Title: "Done: " + what, Text: sanitize.Plain(strings.Join(c.Notes, "\n"))})
+					rs.do(pane.Read{Title: i18n.Textf("Done: %s", what), Text: i18n.Join("\n", i18n.PendingAll(c.Notes)...)})
 				}
 			})
 		})
@@ -161,9 +159,9 @@ func (rs *runs) editEnvironment(name string) {
 	rs.later(func() tea.Msg {
 		files := app.Files(name)
 		return outcome(func() {
-			c := pane.Choose{Title: "The files of " + name, Lines: []string{"After you save, ^K 3 shows the plan."}}
+			c := pane.Choose{Title: i18n.Textf("The files of %s", name), Lines: []i18n.Text{"After you save, ^K 3 shows the plan."}}
 			for _, file := range files {
-				c.Options = append(c.Options, act("destination.file", "", file, "", func() {
+				c.Options = append(c.Options, act("destination.file", "", i18n.Raw(file), "", func() {
 					rs.lens(Design, "editor")
 					rs.do(pane.Open{File: file})
 				}))
@@ -178,8 +176,8 @@ func (rs *runs) fetchPrices(name string) {
 	app := rs.cfg.Setup(rs.ws.Dir())
 	fetch := func(ctx context.Context) (setup.Changes, error) { return app.FetchPrices(ctx, name) }
 	rs.askToSave(func() {
-		rs.changeFiles("fetching the prices for "+name, fetch, func() {
-			rs.ran("fetched the prices for "+name, "env", "prices", name, app.Dir)
+		rs.changeFiles(i18n.Textf("fetching the prices for %s", name), fetch, func() {
+			rs.ran(i18n.Textf("fetched the prices for %s", name), "env", "prices", name, app.Dir)
 			rs.lookAgain()
 		})
 	})
@@ -189,12 +187,12 @@ func (rs *runs) fetchPrices(name string) {
 func (rs *runs) removeEnvironment(name string) {
 	app := rs.cfg.Setup(rs.ws.Dir())
 	remove := func(ctx context.Context) (setup.Changes, error) { return app.Remove(ctx, name) }
-	lines := []string{"Its file is deleted, and its target unless another destination uses it."}
-	rs.confirm(pane.Confirm{Title: "Remove the destination " + name + "?", Lines: lines}, func() {
-		rs.changeFiles("removing "+name, remove, func() {
-			rs.ran("removed the destination "+name, "env", "remove", name, app.Dir)
+	lines := []i18n.Text{"Its file is deleted, and its target unless another destination uses it."}
+	rs.confirm(pane.Confirm{Title: i18n.Textf("Remove the destination %s?", name), Lines: lines}, func() {
+		rs.changeFiles(i18n.Textf("removing %s", name), remove, func() {
+			rs.ran(i18n.Textf("removed the destination %s", name), "env", "remove", name, app.Dir)
 			rs.lookAgain()
-			rs.message = pane.Tell{Text: "removed the destination " + name}
+			rs.message = pane.Tell{Text: i18n.Textf("removed the destination %s", name)}
 		})
 	})
 }
@@ -207,7 +205,7 @@ func (rs *runs) offerCleanup(name string, asked bool) {
 	}
 	ws, app := rs.ws, rs.cfg.Setup(rs.ws.Dir())
 	if asked {
-		rs.message = pane.Tell{Text: "looking for what is left in " + name}
+		rs.message = pane.Tell{Text: i18n.Textf("looking for what is left in %s", name)}
 	}
 	rs.later(func() tea.Msg {
 		left, err := app.Leftovers(context.Background(), name)
@@ -217,34 +215,34 @@ func (rs *runs) offerCleanup(name string, asked bool) {
 			case len(left) > 0 && asked && rs.top() == nil:
 				rs.confirmCleanup(app, name, left)
 			case len(left) > 0: // a dialog that nobody asked for would take keys
-				text := "volumes or other things are left in " + name + "; ^K 3, then v removes them"
+				text := i18n.Textf("volumes or other things are left in %s; ^K 3, then v removes them", name)
 				rs.message = pane.Tell{Text: text}
 			case err != nil && asked:
-				rs.failed("looking for what is left in "+name, err)
+				rs.failed(i18n.Textf("looking for what is left in %s", name), err)
 			case asked:
-				rs.message = pane.Tell{Text: "nothing is left in " + name}
+				rs.message = pane.Tell{Text: i18n.Textf("nothing is left in %s", name)}
 			}
 		})
 	})
 }
 
 func (rs *runs) confirmCleanup(app setup.Application, name string, left []setup.Leftover) {
-	c := pane.Confirm{Title: "Remove what is left in " + name + "?", Name: name}
-	c.Lines = []string{"This is removed, with its data:"}
+	c := pane.Confirm{Title: i18n.Textf("Remove what is left in %s?", name), Name: name}
+	c.Lines = []i18n.Text{"This is removed, with its data:"}
 	for _, l := range left {
-		c.Lines = append(c.Lines, "  "+oneLine(l.ID+"  "+l.Path))
+		c.Lines = append(c.Lines, i18n.Textf("  %s", oneLine(l.ID+"  "+l.Path)))
 	}
 	rs.message = pane.Tell{}
 	rs.confirm(c, func() {
-		what := "cleaning " + name
-		clean := func(ctx context.Context, _ func(string)) error { return app.Clean(ctx, name, left) }
+		what := i18n.Textf("cleaning %s", name)
+		clean := func(ctx context.Context, _ func(i18n.Text)) error { return app.Clean(ctx, name, left) }
 		rs.jobs.work(what, clean, func(err error) {
 			if err != nil {
 				rs.failed(what, err)
 				return
 			}
 			rs.lookAgain()
-			rs.message = pane.Tell{Text: "nothing is left in " + name}
+			rs.message = pane.Tell{Text: i18n.Textf("nothing is left in %s", name)}
 		})
 	})
 }

@@ -9,11 +9,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	envfile "github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/environment/setup/setuptest"
+	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -30,11 +32,11 @@ func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.
 	})
 	p.foresees = func(context.Context, string) (live.Preflight, error) {
 		steps := []string{"+ create everything  new"}
-		list := []live.Destination{{Lab: "bench", Title: "Containers of this host", Steps: steps}}
+		list := []live.Destination{{Lab: "bench", Title: "Containers of this host", Steps: tui.PlanLines(steps...)}}
 		for _, name := range envfile.List(dir) {
-			d := live.Destination{Lab: name, Environment: name, Title: name, Steps: steps}
+			d := live.Destination{Lab: name, Environment: name, Title: i18n.Pending(name), Steps: tui.PlanLines(steps...)}
 			if _, d.Invalid = envfile.Read(dir, name); d.Invalid != nil {
-				d.Off, d.Steps = d.Invalid.Error(), nil
+				d.Off, d.Steps = i18n.Pending(d.Invalid.Error()), nil
 			}
 			list = append(list, d)
 		}
@@ -187,7 +189,7 @@ func TestFirstPlanMayBeReadSlowly(t *testing.T) {
 		p.first = fmt.Sprintf(plan, price, "17:05")
 		p.foresees = func(context.Context, string) (live.Preflight, error) {
 			steps := strings.Split(fmt.Sprintf(plan, "1.00", "17:00"), "\n")
-			d := live.Destination{Lab: "staging", Environment: "staging", Steps: steps}
+			d := live.Destination{Lab: "staging", Environment: "staging", Steps: tui.PlanLines(steps...)}
 			return live.Preflight{Destinations: []live.Destination{d}}, nil
 		}
 		p.Keys("ctrl+k", "3", "enter")

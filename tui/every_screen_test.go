@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/runtime/api"
@@ -146,7 +147,7 @@ func (c *crawler) config(dir string) Config {
 		c.t.Fatal(err)
 	}
 	app := ws.Snapshot().Result.App
-	open := func(context.Context, string, func(string)) (live.Lab, error) {
+	open := func(context.Context, string, func(i18n.Text)) (live.Lab, error) {
 		return &Bench{Session: session.New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)}, nil
 	}
 	folder := func() (string, error) { return dir, nil }
@@ -160,7 +161,7 @@ func (c *crawler) config(dir string) Config {
 		Health: func(context.Context) []api.Requirement { return []api.Requirement{engine} },
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
-				{Lab: "bench", Title: "Containers of this host", Steps: []string{"+ create machine /back (VM)"}},
+				{Lab: "bench", Title: "Containers of this host", Steps: PlanLines("+ create machine /back (VM)")},
 				{Lab: "bench", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 				{Lab: "staging", Title: "staging", Environment: "staging", Deployed: "it is open"},
 			}}, nil
@@ -174,12 +175,14 @@ func (c *crawler) config(dir string) Config {
 		Deployments: func(context.Context, string) []Deployment {
 			return []Deployment{{Lab: Lab{Name: "staging", Title: "staging", Environment: "staging", Open: open}}}
 		},
-		Environment:   func(name string) Lab { return Lab{Name: name, Title: name, Environment: name, Open: open} },
+		Environment: func(name string) Lab {
+			return Lab{Name: name, Title: i18n.Pending(name), Environment: name, Open: open}
+		},
 		WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
 		Setup:         func(dir string) setup.Application { return setuptest.New().Application(dir, c.lang) },
 	}
 	for _, s := range samples.All() {
-		cfg.Samples = append(cfg.Samples, Sample{Name: s.Name, Title: s.Title.String(), Open: folder})
+		cfg.Samples = append(cfg.Samples, Sample{Name: s.Name, Title: s.Title, Open: folder})
 	}
 	return cfg
 }
@@ -333,7 +336,7 @@ func proposesFile(d *desk) bool {
 	}
 	file := overlay.Hear(prompt, d.m.look).Text
 	return filepath.Ext(file) != "" && filepath.Base(file) == file &&
-		!strings.Contains(overlay.Hear(prompt, d.m.look).Lines[0], file) // the title of a rename in the application
+		!strings.Contains(overlay.Hear(prompt, d.m.look).Lines[0].String(), file) // the title of a rename in the application
 }
 
 // answer presses a key of an overlay. A proposed file goes to a temporary folder, not to the current one.

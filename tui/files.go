@@ -3,7 +3,6 @@ package tui
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"path"
 	"slices"
 	"strconv"
@@ -15,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -29,7 +29,7 @@ func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Move
 			switch {
 			case ed.ws != ws:
 			case err != nil:
-				ed.message = pane.Tell{Text: err.Error(), Problem: true}
+				ed.message = problem(err)
 			default:
 				ed.moved(moved)
 				ed.refresh(ws.Snapshot())
@@ -44,7 +44,7 @@ func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Move
 func (ed *edits) refuses(name string) bool {
 	sign := refactor.Unwritable(name)
 	if sign != "" {
-		text := fmt.Sprintf("choose a name without %s there: other files could not refer to it", strconv.Quote(sign))
+		text := i18n.Textf("choose a name without %s there: other files could not refer to it", strconv.Quote(sign))
 		ed.message = pane.Tell{Text: text, Problem: true}
 	}
 	return sign != ""
@@ -56,11 +56,11 @@ func (ed *edits) createFile(name string) {
 	if ed.refuses(name) {
 		return
 	}
-	f, done := refactor.NewFile(ed.snap.Result, name), "created "+name
+	f, done := refactor.NewFile(ed.snap.Result, name), i18n.Textf("created %s", name)
 	var target source.File
 	if file, is := refactor.TargetOf(name); is && ed.snap.Free(file) == nil {
 		target = refactor.NewFile(ed.snap.Result, file)
-		done = fmt.Sprintf("created %s, and its target %s", name, strings.TrimSuffix(path.Base(file), path.Ext(file)))
+		done = i18n.Textf("created %s, and its target %s", name, strings.TrimSuffix(path.Base(file), path.Ext(file)))
 	}
 	var cursor source.Span
 	if strings.HasPrefix(f.Text, "#!") { // this line must stay the first
@@ -85,11 +85,11 @@ func (ed *edits) renameFile(m source.Move) {
 	if ed.refuses(m.To) {
 		return
 	}
-	title := fmt.Sprintf("renamed %s to %s", m.From, m.To)
+	title := i18n.Textf("renamed %s to %s", m.From, m.To)
 	c, named := refactor.RenameFile(ed.querySnapshot(), m)
 	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {
 		ed.moveFile(m, func() {
-			ed.message = pane.Tell{Text: title + "; ^K u undoes it"}
+			ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
 			ed.record(&undoStep{title: title, moves: []source.Move{m}, atOnce: true})
 		})
 		return
@@ -98,7 +98,7 @@ func (ed *edits) renameFile(m source.Move) {
 		d := ed.lastUndoable()
 		d.atOnce = true
 		ed.texts.explore(m.To)
-		ed.settle(d, m.To, pane.Tell{Text: title + "; ^K u undoes it"})
+		ed.settle(d, m.To, pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)})
 	})
 }
 
@@ -114,19 +114,19 @@ func (ed *edits) moveFile(m source.Move, then func()) {
 		})
 		return nil
 	}
-	ed.warnOfDeployments(m.From, func(lines []string) {
+	ed.warnOfDeployments(m.From, func(lines []i18n.Text) {
 		if lines == nil {
 			move()
 			return
 		}
 		lines = append(lines, "A new name is another environment.")
-		ed.do(pane.Confirm{Title: "Rename " + m.From + "?", Lines: lines, Then: move})
+		ed.do(pane.Confirm{Title: i18n.Textf("Rename %s?", m.From), Lines: lines, Then: move})
 	})
 }
 
 // warnOfDeployments calls then with a warning for each environment that has its file at or below a name, and is or may
 // be deployed. It does not ask managers on other hosts.
-func (ed *edits) warnOfDeployments(name string, then func(lines []string)) {
+func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 	ws, snap, find := ed.ws, ed.snap, ed.cfg.Deployments
 	environments := slices.DeleteFunc(config.Names(snap.FS, config.Environments), func(e string) bool {
 		return !strings.HasPrefix(config.Path(config.Environments, e)+"/", name+"/")
@@ -136,14 +136,14 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []string)) {
 		return
 	}
 	ed.later(func() tea.Msg {
-		var lines []string
+		var lines []i18n.Text
 		found := find(context.Background(), ws.Dir())
 		for _, e := range environments {
 			file, err := config.ReadEnvironment(snap.FS, e)
 			if slices.ContainsFunc(found, func(d Deployment) bool { return d.Lab.Environment == e }) {
-				lines = append(lines, e+" is deployed.")
+				lines = append(lines, i18n.Textf("%s is deployed.", e))
 			} else if err == nil && cmp.Or(file.Map[config.KeyManager], config.LocalManager) != config.LocalManager {
-				lines = append(lines, e+" may be deployed: its manager is on another host.")
+				lines = append(lines, i18n.Textf("%s may be deployed: its manager is on another host.", e))
 			}
 		}
 		if lines != nil {
@@ -165,19 +165,19 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 	if !on {
 		m = source.Move{From: m.To, To: m.From}
 	}
-	drop := func(text string) {
+	drop := func(text i18n.Text) {
 		ed.message = pane.Tell{Text: text, Problem: true}
 		ed.steps = slices.DeleteFunc(ed.steps, func(other *undoStep) bool { return other == d })
 	}
 	switch err := ed.ws.Settled(); {
 	case err != nil:
-		ed.message = pane.Tell{Text: err.Error(), Problem: true}
+		ed.message = problem(err)
 	case len(ed.snap.Below(m.From)) == 0:
-		drop(fmt.Sprintf("not undone: %s does not exist any more", m.From))
+		drop(i18n.Textf("not undone: %s does not exist any more", m.From))
 	case ed.snap.Free(m.To) != nil:
-		drop(fmt.Sprintf("not undone: %s exists again, so %s keeps its name", m.To, m.From))
+		drop(i18n.Textf("not undone: %s exists again, so %s keeps its name", m.To, m.From))
 	case len(d.files) == 0:
-		ed.moveFile(m, func() { d.off, ed.message = true, pane.Tell{Text: "undone: " + d.title} })
+		ed.moveFile(m, func() { d.off, ed.message = true, pane.Tell{Text: i18n.Textf("undone: %s", d.title)} })
 	default:
 		ed.turn(d, on)
 		ed.settle(d, m.To, ed.message)
@@ -201,7 +201,7 @@ func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
 			return merged
 		}
 		if !done.Problem {
-			done.Text = fmt.Sprintf("save %s: only its unsaved text names %s", name, path.Base(file))
+			done.Text = i18n.Textf("save %s: only its unsaved text names %s", name, path.Base(file))
 		}
 		return saved
 	}
@@ -214,7 +214,7 @@ func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
 			ed.refresh(ws.Snapshot())
 			if err != nil {
 				ed.turn(d, off)
-				ed.message = pane.Tell{Text: err.Error(), Problem: true}
+				ed.message = problem(err)
 				return
 			}
 			ed.message = done
@@ -226,22 +226,22 @@ func (ed *edits) settle(d *undoStep, file string, done pane.Tell) {
 // confirmDelete lists what would be deleted with a file or a folder, and deletes it after confirmation.
 func (ed *edits) confirmDelete(name string) {
 	if err := ed.snap.Result.Editable(name); err != nil {
-		ed.message = pane.Tell{Text: fmt.Sprintf("delete %s: %v", name, err), Problem: true}
+		ed.message = pane.Tell{Text: i18n.Textf("delete %s: %v", name, err), Problem: true}
 		return
 	}
 	files := ed.snap.Below(name)
-	lines := []string{"^K u restores it until you quit."}
+	lines := []i18n.Text{"^K u restores it until you quit."}
 	if slices.ContainsFunc(files, func(file string) bool { return ed.snap.Dirty[file] }) {
 		lines = append(lines, "Its unsaved text is deleted too.")
 	}
 	if !slices.Equal(files, []string{name}) {
-		lines = append(lines, "The folder contains "+count(len(files), "file", "files")+":")
+		lines = append(lines, i18n.Textf("The folder contains %s:", i18n.Plural(len(files), "%d file", "%d files")))
 		for _, file := range files {
-			lines = append(lines, "  "+strings.TrimPrefix(file, name+"/"))
+			lines = append(lines, i18n.Textf("  %s", strings.TrimPrefix(file, name+"/")))
 		}
 	}
-	ed.warnOfDeployments(name, func(warnings []string) {
-		ed.do(pane.Confirm{Title: "Delete " + name + "?", Lines: append(warnings, lines...), Then: func() []pane.Intent {
+	ed.warnOfDeployments(name, func(warnings []i18n.Text) {
+		ed.do(pane.Confirm{Title: i18n.Textf("Delete %s?", name), Lines: append(warnings, lines...), Then: func() []pane.Intent {
 			ed.deleteFile(name)
 			return nil
 		}})
@@ -249,13 +249,13 @@ func (ed *edits) confirmDelete(name string) {
 }
 
 func (ed *edits) deleteFile(name string) {
-	d := &undoStep{title: "deleted " + name}
+	d := &undoStep{title: i18n.Textf("deleted %s", name)}
 	ed.onDisk(func(ws *workspace.Workspace) error {
 		restore, err := ws.Delete(name)
 		d.back = func() { ed.restoreFile(d, name, restore) }
 		return err
 	}, pane.Moved{Gone: ed.snap.Below(name)}, func() {
-		ed.message = pane.Tell{Text: d.title + "; ^K u undoes it"}
+		ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", d.title)}
 		ed.record(d)
 	})
 }
@@ -269,11 +269,11 @@ func (ed *edits) restoreFile(d *undoStep, name string, restore func() (string, e
 		as, err = restore()
 		return err
 	}, pane.Moved{}, func() {
-		d.off, ed.message = true, pane.Tell{Text: "undone: " + d.title}
+		d.off, ed.message = true, pane.Tell{Text: i18n.Textf("undone: %s", d.title)}
 		if as == name {
 			return
 		}
-		ed.message.Text = fmt.Sprintf("restored as %s, because its name is used again", as)
+		ed.message.Text = i18n.Textf("restored as %s, because its name is used again", as)
 		aside := []source.Move{{From: name, To: as}}
 		for _, earlier := range ed.steps[:max(0, slices.Index(ed.steps, d))] {
 			earlier.follow(aside)

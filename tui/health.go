@@ -3,13 +3,14 @@ package tui
 import (
 	"context"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
 // healthOff explains why this host cannot be checked; "" if it can.
-func (jb *jobs) healthOff() string {
+func (jb *jobs) healthOff() i18n.Text {
 	if jb.cfg.Health == nil {
 		return "this terminal knows nothing of its host"
 	}
@@ -20,7 +21,7 @@ func (jb *jobs) healthOff() string {
 // solutions.
 func (jb *jobs) examine() {
 	var needs []api.Requirement
-	jb.work("looking at this host", func(ctx context.Context, _ func(string)) error {
+	jb.work("looking at this host", func(ctx context.Context, _ func(i18n.Text)) error {
 		needs = jb.cfg.Health(ctx)
 		return ctx.Err()
 	}, func(error) {
@@ -38,11 +39,11 @@ func (jb *jobs) healthLines(needs []api.Requirement) []overlay.Line {
 			sign = g.Problem
 		}
 		lines = append(lines, overlay.Line{
-			Key:  sign + " " + jb.look.Say(n.Name.String()),
-			Text: pane.First(n.Problem.String(), n.Found.String()),
+			Key:  i18n.Textf("%s %s", sign, n.Name),
+			Text: pane.First(n.Problem, n.Found),
 		})
 		if n.Fix != "" {
-			lines = append(lines, overlay.Line{Text: n.Fix.String(), Off: true})
+			lines = append(lines, overlay.Line{Text: n.Fix, Off: true})
 		}
 	}
 	return lines

@@ -2,11 +2,11 @@ package tui
 
 import (
 	"context"
-	"errors"
 
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -30,7 +30,7 @@ type InitPlan struct {
 	Root         string
 	New, Changed bool
 	// Report has the services, the findings and the difference.
-	Report []string
+	Report []i18n.Text
 	Apply  func() error
 	// Apps are the programs among which one was chosen.
 	Apps []string
@@ -46,7 +46,7 @@ func (ap *applications) initActions() []pane.Action {
 }
 
 // initOff explains why no project can be converted; "" if one can.
-func (ap *applications) initOff() string {
+func (ap *applications) initOff() i18n.Text {
 	if ap.cfg.Projects == nil {
 		return "this is not possible here"
 	}
@@ -73,11 +73,11 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 	again := func(chosen InitChoices) []pane.Intent { ap.planInit(dir, chosen); return nil }
 	ap.later(func() tea.Msg {
 		p, err := plan(context.Background(), dir, chosen)
-		lines := make([]string, len(p.Report))
+		lines := make([]i18n.Text, len(p.Report))
 		for i, line := range p.Report {
-			lines[i] = sanitize.Plain(line)
+			lines[i] = line.MapRaw(sanitize.Plain)
 		}
-		title := "Update the model, and keep your edits?"
+		title := i18n.Text("Update the model, and keep your edits?")
 		if p.New {
 			title = "Create the model of this project in roboconf/?"
 		} else if !p.Changed {
@@ -91,12 +91,12 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 					Then: func(line string) []pane.Intent { return again(InitChoices{App: chosen.App, Start: line}) },
 				})
 			case err != nil:
-				ap.opened(nil, errors.New(sanitize.Plain(err.Error())))
+				ap.message = pane.Tell{Text: i18n.FromError(err).MapRaw(sanitize.Plain), Problem: true}
 			case p.New && chosen.App == "" && len(p.Apps) > 1:
 				pick := pane.Pick{Title: "Which program should run?"}
 				for _, app := range p.Apps {
 					choose := func() []pane.Intent { return again(InitChoices{App: app, Start: chosen.Start}) }
-					pick.Options = append(pick.Options, pane.Option{Title: sanitize.Plain(app), Do: choose})
+					pick.Options = append(pick.Options, pane.Option{Title: i18n.Raw(sanitize.Plain(app)), Do: choose})
 				}
 				ap.do(pick)
 			default:

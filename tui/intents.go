@@ -21,7 +21,7 @@ func (m *Model) do(intent pane.Intent) {
 	case pane.Select:
 		m.selects(pane.Selected(i))
 	case pane.Read:
-		m.push(overlay.NewPage(i.Title, []overlay.Line{{Text: i.Text, Verbatim: true}}))
+		m.push(overlay.NewPage(i.Title, []overlay.Line{{Text: i.Text}}))
 	case pane.Ask:
 		m.push(overlay.NewPrompt(i))
 	case pane.Confirm:
@@ -51,7 +51,7 @@ func (m *Model) actByID(id string) {
 	for _, a := range m.globals() {
 		if a.ID == id {
 			if a.Off != "" {
-				m.message = pane.Tell{Text: a.Title + ": " + a.Off}
+				m.message = pane.Disabled(a.Title, a.Off)
 				return
 			}
 			m.doAll(a.Do())

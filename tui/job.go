@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -24,7 +26,7 @@ type jobs struct {
 
 // job is a long task outside of the loop. At most one runs at a time.
 type job struct {
-	what     string
+	what     i18n.Text
 	cancel   context.CancelFunc
 	since    time.Time
 	progress lastText
@@ -34,16 +36,16 @@ type job struct {
 // lastText is the progress of a job. The job writes it, and the loop reads it for each frame.
 type lastText struct {
 	mu   sync.Mutex
-	text string
+	text i18n.Text
 }
 
-func (s *lastText) set(text string) {
+func (s *lastText) set(text i18n.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.text = text
 }
 
-func (s *lastText) last() string {
+func (s *lastText) last() i18n.Text {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.text
@@ -51,7 +53,7 @@ func (s *lastText) last() string {
 
 // work runs do outside of the loop and shows its progress. then is called in the loop, unless the user cancelled the
 // job.
-func (jb *jobs) work(what string, do live.Work, then func(error)) {
+func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
 	if do == nil {
 		then(nil)
 		return
@@ -72,7 +74,7 @@ func (jb *jobs) work(what string, do live.Work, then func(error)) {
 				jb.prefs.alertDone(j, err)
 			}
 			if cancelled && errors.Is(err, context.Canceled) {
-				jb.message = pane.Tell{Text: what + ": cancelled"}
+				jb.message = pane.Tell{Text: i18n.Textf("%s: cancelled", what)}
 				return
 			}
 			then(err)
@@ -92,27 +94,24 @@ func (jb *jobs) abandon() {
 // set notes the job that runs; nil for none.
 func (jb *jobs) set(j *job) {
 	jb.job = j
-	jb.panes["promote"].Update(promote.Busy(jb.busy()))
+	jb.panes["promote"].Update(promote.Busy{Reason: jb.busy()})
 }
 
 // busy explains why no other long task can start; "" if one can.
-func (jb *jobs) busy() string {
+func (jb *jobs) busy() i18n.Text {
 	if jb.job == nil {
 		return ""
 	}
-	return jb.job.what + " goes on; Shift+F5 cancels it"
+	return i18n.Textf("%s goes on; Shift+F5 cancels it", jb.job.what)
 }
 
 // progress describes the job: a spinner, its last text, and its duration if it is long. The text is cut so that
 // all fits into a number of columns.
 func (jb *jobs) progress(room int) string {
 	since := jb.cfg.Now().Sub(jb.job.since)
-	text := jb.job.progress.last()
-	if text == "" {
-		text = jb.job.what
-	}
+	doing := cmp.Or(jb.job.progress.last(), jb.job.what)
 	signs := []string{jb.look.Glyphs().Moving, jb.look.Glyphs().Started, jb.look.Glyphs().Moving, jb.look.Glyphs().NotDeployed}
-	text = signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.look.Say(text)
+	text := signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.look.Say(doing)
 	end := ""
 	if since >= 2*time.Second {
 		end = fmt.Sprintf(" %ds", int(since.Seconds()))

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
+
 	tea "charm.land/bubbletea/v2"
 )
 
@@ -17,7 +19,7 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 	d.m.cfg.Now = func() time.Time { return now }
 	spoke := make(chan struct{})
 	then := errors.New("nobody came back")
-	d.m.jobs.work("making an image", func(ctx context.Context, progress func(string)) error {
+	d.m.jobs.work("making an image", func(ctx context.Context, progress func(i18n.Text)) error {
 		progress("87 packages")
 		close(spoke)
 		<-ctx.Done()
@@ -40,12 +42,12 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 	if got := screen(); !strings.Contains(got, "87 packages 3s") {
 		t.Errorf("after three seconds\n%s", got)
 	}
-	if _, off := d.m.runs.startTitle(); !strings.Contains(off, "making an image goes on") {
+	if _, off := d.m.runs.startTitle(); !strings.Contains(off.String(), "making an image goes on") {
 		t.Errorf("F5 meanwhile: %q", off)
 	}
 	d.m.runs.stop()
 	d.m.Update(<-ended)
-	if d.m.jobs.job != nil || then == nil || !strings.Contains(d.m.message.Text, "making an image: cancelled") {
+	if d.m.jobs.job != nil || then == nil || !strings.Contains(d.m.message.Text.String(), "making an image: cancelled") {
 		t.Errorf("cancelled: job %v, %v, told %q", d.m.jobs.job, then, d.m.message.Text)
 	}
 }

@@ -28,8 +28,8 @@ func (p *place) add(actions []pane.Action) {
 		if known == nil {
 			p.actions = append(p.actions, a)
 		}
-		if !slices.Contains(known, a.Title) {
-			p.titles[a.ID] = append(known, a.Title)
+		if !slices.Contains(known, a.Title.String()) {
+			p.titles[a.ID] = append(known, a.Title.String())
 		}
 	}
 }
@@ -73,7 +73,7 @@ func TestFreshKeys(t *testing.T) {
 		"An action with several titles says what it does at the moment. Any of them can have other keys: [settings.md](settings.md) says how.\n")
 	letters := map[string]string{}
 	for _, l := range leaders {
-		letters[l.id] = "`^K` `" + overlay.KeyName(l.key) + "`"
+		letters[l.id] = "`^K` `" + overlay.KeyName(l.key).String() + "`"
 	}
 	for _, p := range places(t) {
 		fmt.Fprintf(&b, "\n## %s\n\n| Key | After ^K | Does | En français | Name |\n| --- | --- | --- | --- | --- |\n", p.title)
@@ -84,7 +84,7 @@ func TestFreshKeys(t *testing.T) {
 			}
 			key := ""
 			if a.Key != "" {
-				key = "`" + overlay.KeyName(a.Key) + "`"
+				key = "`" + overlay.KeyName(a.Key).String() + "`"
 			}
 			fmt.Fprintf(&b, "| %s | %s | %s | %s | `%s` |\n", key, letters[a.ID], strings.Join(titles, " / "), strings.Join(french, " / "), a.ID)
 		}
@@ -116,8 +116,8 @@ func TestReasonsSpeakFrench(t *testing.T) {
 		d := opened(t)
 		happens(d)
 		for _, a := range d.all() {
-			if _, known := locale.French().Look(a.Off); a.Off != "" && !known && !told[a.Off] {
-				told[a.Off] = true
+			if _, known := locale.French().Look(a.Off.String()); a.Off != "" && !known && !told[a.Off.String()] {
+				told[a.Off.String()] = true
 				t.Errorf("the reason of %s has no French: %q", a.ID, a.Off)
 			}
 		}
@@ -162,10 +162,10 @@ func TestEveryActionIsFound(t *testing.T) {
 	each(t, func(name string, d *desk) {
 		offered := map[string]bool{}
 		for _, it := range d.m.commandItems() {
-			offered[it.Title] = true
+			offered[it.Title.String()] = true
 		}
 		for _, a := range d.all() {
-			if !offered[a.Title] {
+			if !offered[a.Title.String()] {
 				t.Errorf("%s: the palette does not have %s", name, a.ID)
 			}
 		}

@@ -3,17 +3,16 @@ package tui
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/model/properties"
-	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -21,9 +20,9 @@ import (
 
 // Lab is a way to run an application on real machines.
 type Lab struct {
-	Name, Key string   // "processes", "l"
-	Title     string   // "Lab: machines are processes of this host"
-	Flags     []string // equivalent flags of roboconf up
+	Name, Key string    // "processes", "l"
+	Title     i18n.Text // "Lab: machines are processes of this host"
+	Flags     []string  // equivalent flags of roboconf up
 	// Environment is the name of the environment; "" for this host.
 	Environment string
 	// File is that of the environment, without which it cannot be opened; "" if it needs none.
@@ -31,7 +30,7 @@ type Lab struct {
 	// DriftEvery is the pause between two looks at what others changed while it is open; 0 for none.
 	DriftEvery time.Duration
 	// Open opens the existing lab of a folder, or creates an empty one. It can take long.
-	Open func(ctx context.Context, dir string, progress func(string)) (live.Lab, error)
+	Open func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error)
 }
 
 // command returns the command of roboconf that brings a folder to the lab.
@@ -43,7 +42,7 @@ func (l Lab) command(dir string) []string {
 }
 
 // where names the place in messages: the environment, or the lab of this host.
-func (l Lab) where() string { return cmp.Or(l.Environment, "the lab") }
+func (l Lab) where() i18n.Text { return cmp.Or(i18n.Raw(l.Environment), "the lab") }
 
 // again names the keys that open it again.
 func (l Lab) again() string {
@@ -80,7 +79,7 @@ func Listen(lab live.Lab) tea.Cmd {
 }
 
 // openLab opens a lab for the files of the application, and shows the plan.
-func (rs *runs) openLab(l Lab) { rs.inLab(l, func() { rs.propose(consent{}) }) }
+func (rs *runs) openLab(l Lab) { rs.inLab(l, func() { rs.propose(consent.Request{}) }) }
 
 // isOpen reports whether a lab is the open one.
 func (rs *runs) isOpen(l Lab) bool {
@@ -103,40 +102,18 @@ func (rs *runs) inLab(l Lab, then func()) {
 	rs.closeLab(func() {
 		ws := rs.ws
 		var lab live.Lab
-		rs.jobs.work("opening "+l.where(), func(ctx context.Context, progress func(string)) (err error) {
+		rs.jobs.work(i18n.Textf("opening %s", l.where()), func(ctx context.Context, progress func(i18n.Text)) (err error) {
 			lab, err = l.Open(ctx, ws.Dir(), progress)
 			return err
 		}, func(err error) {
 			switch {
 			case err != nil:
-				rs.failed("opening "+l.where(), err)
+				rs.failed(i18n.Textf("opening %s", l.where()), err)
 			case rs.ws != ws:
 				rs.discard(lab)
 			default:
 				rs.adopt(lab, l)
 				opened()
-			}
-		})
-	})
-}
-
-// restartThenAccept opens the lab again with a restarted manager, then executes a plan. If that is out of date, the
-// manager stays as it is, and the new plan is shown.
-func (rs *runs) restartThenAccept(p live.Plan, typed string) {
-	l, restarted, outdated := rs.option, rs.option, false
-	restarted.Open = func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
-		lab, err := p.Restart(api.WithConfirmation(ctx, typed), progress)
-		if outdated = errors.Is(err, live.ErrOtherPlan); outdated {
-			return l.Open(ctx, dir, progress)
-		}
-		return lab, err
-	}
-	rs.closeLab(func() {
-		rs.inLab(restarted, func() {
-			if rs.option = l; outdated {
-				rs.proposeAgain(p, false)
-			} else {
-				rs.apply(p, typed)
 			}
 		})
 	})
@@ -162,7 +139,7 @@ func (rs *runs) labUpdated(n News) {
 		if rs.jobs.job == nil {
 			ended := rs.option
 			rs.noteDeployed(ended, false)
-			rs.runEnded(ended.where() + " is over: " + rs.lab.View().Pace)
+			rs.runEnded(i18n.Textf("%s is over: %s", ended.where(), rs.lab.View().Pace))
 			rs.findDeployments(ended.Environment) // its machines may have outlived its manager
 		}
 		return
@@ -175,7 +152,7 @@ func (rs *runs) labUpdated(n News) {
 }
 
 // runEnded removes the run after its end.
-func (rs *runs) runEnded(why string) {
+func (rs *runs) runEnded(why i18n.Text) {
 	rs.clear()
 	rs.showRun()
 	rs.panes["promote"].Update(promote.Closed{})
@@ -189,45 +166,8 @@ func (rs *runs) runEnded(why string) {
 }
 
 // failed shows the complete error of a lab in a window, because the solution is at its end.
-func (rs *runs) failed(what string, err error) {
-	rs.do(pane.Read{Title: "Not done: " + what, Text: rs.look.SayWhole(properties.Message(err, rs.cfg.Language))})
-}
-
-// losses lists what would be lost with an instance, or with the whole lab if path is "": machines, or instances if
-// there is no machine among them.
-func (rs *runs) losses(path string) []string {
-	var machines, others []string
-	for _, s := range rs.run.View().Statuses {
-		switch {
-		case s.State == lifecycle.NotDeployed, s.Path != path && !strings.HasPrefix(s.Path, path+"/"):
-		case s.Machine:
-			machines = append(machines, s.Path)
-		default:
-			others = append(others, s.Path)
-		}
-	}
-	ends, text := machines, fmt.Sprintf("%s, with %s:", count(len(machines), "machine will be removed", "machines will be removed"), count(len(others), "instance", "instances"))
-	switch {
-	case len(machines) == 0:
-		ends, text = others, count(len(others), "instance ends:", "instances end:")
-	case len(others) == 0:
-		text = count(len(machines), "machine will be removed:", "machines will be removed:")
-	}
-	if len(ends) == 0 {
-		return []string{"No machine runs."}
-	}
-	const most = 8
-	if more := len(ends) - most; more > 1 {
-		ends = append(ends[:most], fmt.Sprintf("%d more", more))
-	}
-	return append([]string{text}, indented(ends)...)
-}
-
-func count(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
+func (rs *runs) failed(what i18n.Text, err error) {
+	rs.do(pane.Read{Title: i18n.Textf("Not done: %s", what), Text: rs.errorText(err)})
 }
 
 // shell opens a shell on the machine of an instance. It uses the terminal until it ends.
@@ -239,15 +179,15 @@ func (rs *runs) shell(path string) {
 	machine := rs.run.View().MachineOf(path)
 	cmd, err := rs.lab.Shell(machine)
 	if err != nil {
-		rs.message = pane.Tell{Text: err.Error(), Problem: true}
+		rs.message = problem(err)
 		return
 	}
 	rs.ran("opened a shell", "shell", "--site", rs.deployed(), machine)
 	rs.later(rs.cfg.Exec(cmd, func(err error) tea.Msg {
 		return outcome(func() {
-			rs.message = pane.Tell{Text: "back from " + machine}
+			rs.message = pane.Tell{Text: i18n.Textf("back from %s", machine)}
 			if err != nil {
-				rs.message.Text += ": the shell ended with " + err.Error()
+				rs.message.Text = i18n.Textf("back from %s: the shell ended with %s", machine, err)
 			}
 		})
 	}))
@@ -258,21 +198,21 @@ func (rs *runs) browse(path string) {
 	var options []pane.Action
 	for i, address := range rs.run.View().Served(path) {
 		url := "http://" + address
-		options = append(options, act(fmt.Sprintf("browse.%d", i), "", url, "", func() { rs.visit(url) }))
+		options = append(options, act(fmt.Sprintf("browse.%d", i), "", i18n.Raw(url), "", func() { rs.visit(url) }))
 	}
 	switch len(options) {
 	case 0:
-		rs.message = pane.Tell{Text: path + " exports no port"}
+		rs.message = pane.Tell{Text: i18n.Textf("%s exports no port", path)}
 	case 1:
 		rs.doAll(options[0].Do())
 	default:
-		rs.do(pane.Choose{Title: "Open what " + path + " serves", Options: options})
+		rs.do(pane.Choose{Title: i18n.Textf("Open what %s serves", path), Options: options})
 	}
 }
 
 // visit opens an address in the browser and shows it in the status bar.
 func (rs *runs) visit(url string) {
-	rs.message = pane.Tell{Text: url}
+	rs.message = pane.Tell{Text: i18n.Raw(url)}
 	if rs.cfg.Browse == nil {
 		return
 	}
@@ -280,7 +220,7 @@ func (rs *runs) visit(url string) {
 		err := rs.cfg.Browse(url)
 		return outcome(func() {
 			if err != nil {
-				rs.message = pane.Tell{Text: err.Error(), Problem: true}
+				rs.message = problem(err)
 			}
 		})
 	})
@@ -288,21 +228,23 @@ func (rs *runs) visit(url string) {
 
 // ranStep adds an operation or a fault to the Commands pane, as the words of a command. For a simulation, it adds a
 // command with the whole scenario.
-func (rs *runs) ranStep(command, line string) {
+func (rs *runs) ranStep(command string, step scenario.Step) {
 	if rs.kind() == live.Simulation {
-		rs.noteScenario(line)
+		rs.noteScenario(stepText(step))
 		return
 	}
-	rs.ran("asked for: "+line, append([]string{command, "--site", rs.deployed()}, strings.Fields(line)...)...)
+	words := append([]string{command, "--site", rs.deployed()}, strings.Fields(step.String())...)
+	rs.ran(i18n.Textf("asked for: %s", stepText(step)), words...)
 }
 
 // noteScenario adds the command that repeats the whole simulation. last describes the latest request.
-func (rs *runs) noteScenario(last string) {
+func (rs *runs) noteScenario(last i18n.Text) {
 	var lines []string
 	for _, step := range rs.sim.Story() {
 		lines = append(lines, step.String())
 	}
-	rs.note("simulated: "+last, "printf '%s\\n' "+shellword.Join(lines...)+" | roboconf sim --seed "+fmt.Sprint(rs.cfg.Seed)+" --scenario - "+shellword.File(rs.ws.Dir()))
+	const command = `printf '%%s\n' %s | roboconf sim --seed %d --scenario - %s`
+	rs.note(i18n.Textf("simulated: %s", last), fmt.Sprintf(command, shellword.Join(lines...), rs.cfg.Seed, shellword.File(rs.ws.Dir())))
 }
 
 // readLog shows the output of an instance.

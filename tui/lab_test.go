@@ -12,6 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/environment/setup"
@@ -84,17 +85,17 @@ func (p *labour) bench() tui.Lab {
 }
 
 func (p *labour) environment(name string) tui.Lab {
-	open := func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+	open := func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
 		lab, err := p.open(ctx, dir, progress)
 		if err == nil {
 			p.lab.Environment = name
 		}
 		return lab, err
 	}
-	return tui.Lab{Name: name, Title: name, Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: open}
+	return tui.Lab{Name: name, Title: i18n.Pending(name), Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: open}
 }
 
-func (p *labour) open(_ context.Context, _ string, progress func(string)) (live.Lab, error) {
+func (p *labour) open(_ context.Context, _ string, progress func(i18n.Text)) (live.Lab, error) {
 	if p.opens != nil {
 		return nil, p.opens
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/exercise"
@@ -87,7 +88,7 @@ func (ls *lessons) solve(e *course.Exercise) {
 	}
 	ls.later(func() tea.Msg {
 		if err := c.Solve(e); err != nil {
-			return outcome(func() { ls.message = pane.Tell{Text: err.Error(), Problem: true} })
+			return outcome(func() { ls.message = problem(err) })
 		}
 		return nil
 	})
@@ -100,7 +101,7 @@ func (ls *lessons) lessonActions() []pane.Action {
 	if !open {
 		return []pane.Action{all}
 	}
-	last, unsolved := "", ""
+	var last, unsolved i18n.Text
 	if at+1 == len(ls.cfg.Course.Exercises) {
 		last = "this is the last one"
 	}
@@ -112,7 +113,7 @@ func (ls *lessons) lessonActions() []pane.Action {
 		act("exercise.next", "n", "Next exercise", last, func() { ls.study(at + 1) }),
 		act("exercise.reset", "r", "Begin again", "", func() { ls.enter(at, c.Reset, "this is the beginning; u brings your work back") }),
 		act("exercise.back", "u", "Bring my work back", "", func() { ls.enter(at, c.Back, "your work is back") }),
-		wish("exercise.solution", "s", "Solution", unsolved, pane.Read{Title: "A solution", Text: e.Shown()}),
+		wish("exercise.solution", "s", "Solution", unsolved, pane.Read{Title: "A solution", Text: i18n.Raw(e.Shown())}),
 		all,
 	}
 }
@@ -126,7 +127,7 @@ func (ls *lessons) learnActions() []pane.Action {
 }
 
 // learnOff explains why there are no exercises; "" if there are.
-func (ls *lessons) learnOff() string {
+func (ls *lessons) learnOff() i18n.Text {
 	if ls.cfg.Course == nil && ls.cfg.LoadCourse == nil {
 		return "there are no exercises"
 	}
@@ -140,11 +141,12 @@ func (ls *lessons) exercises() {
 	}
 	var items []overlay.Item
 	for i, e := range ls.cfg.Course.Exercises {
-		detail := ""
+		var detail i18n.Text
 		if ls.solved(e) {
 			detail = "solved"
 		}
-		items = append(items, overlay.Item{Title: fmt.Sprintf("%2d  %s", i+1, e.In(ls.cfg.Language).Title), Detail: detail, Do: func() []pane.Intent {
+		title := i18n.Textf("%2d  %s", i+1, e.In(ls.cfg.Language).Title)
+		items = append(items, overlay.Item{Title: title, Detail: detail, Do: func() []pane.Intent {
 			ls.study(i)
 			return nil
 		}})
@@ -156,13 +158,13 @@ func (ls *lessons) exercises() {
 func (ls *lessons) study(at int) { ls.enter(at, ls.cfg.Course.Open, "") }
 
 // enter prepares the folder of an exercise and opens it, after everything else was saved.
-func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error), said string) {
+func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error), said i18n.Text) {
 	e, group := ls.cfg.Course.Exercises[at], ls.cfg.Group
 	ls.apps.settled(func() {
 		ls.later(func() tea.Msg {
 			dir, err := prepare(e)
 			if err != nil {
-				return outcome(func() { ls.apps.opened(nil, fmt.Errorf("open the exercise %s: %w", e.Name, err)) })
+				return outcome(func() { ls.apps.opened(nil, i18n.Errorf("open the exercise %s: %w", e.Name, err)) })
 			}
 			group.Remove(dir) // the folder may contain other files now
 			ws, err := group.Add(dir)
@@ -172,7 +174,7 @@ func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error),
 }
 
 // entered shows an exercise and closes the previous one.
-func (ls *lessons) entered(ws *workspace.Workspace, err error, at int, said string) {
+func (ls *lessons) entered(ws *workspace.Workspace, err error, at int, said i18n.Text) {
 	before := ls.ws
 	if err == nil {
 		ls.learner.at[ws] = at

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -25,7 +26,7 @@ func (m *Model) quit() {
 		m.runs.confirmLeave(m.sessions.quitNow)
 		return
 	}
-	m.do(pane.Choose{Title: "Not everything is saved", Lines: m.unsaved(), Options: []pane.Action{
+	m.do(pane.Choose{Title: "Not everything is saved", Lines: i18n.RawAll(m.unsaved()), Options: []pane.Action{
 		act("quit.stay", "n", "Cancel", "", func() {}),
 		act("quit.save", "s", "Save, then quit", "", func() { m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) }) }),
 		act("quit.lose", "d", "Quit without saving", "", func() { m.runs.confirmLeave(m.sessions.quitNow) }),

@@ -5,6 +5,8 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/roboconf/workbench/internal/i18n"
+
 	tea "charm.land/bubbletea/v2"
 )
 
@@ -17,16 +19,16 @@ func (pf *preferences) alertDone(j *job, err error) {
 	if pf.cfg.Now().Sub(j.since) < notifyAfter || !pf.away && pf.layout.lens != Design {
 		return
 	}
-	text := "ended: " + j.what // the instances that it starts may still fail
+	result := i18n.Textf("ended: %s", j.what) // the instances that it starts may still fail
 	if err != nil {
-		text = "not done: " + j.what
+		result = i18n.Textf("not done: %s", j.what)
 	}
-	text = strings.Map(func(r rune) rune {
+	text := strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
 			return -1
 		}
 		return r
-	}, pf.look.Say(text))
+	}, pf.look.Say(result))
 	switch pf.cfg.Preferences["notify"] {
 	case "bell":
 		pf.later(tea.Raw("\a"))

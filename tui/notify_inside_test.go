@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
+
 	tea "charm.land/bubbletea/v2"
 )
 
@@ -36,7 +38,7 @@ func TestLongWorkCallsBack(t *testing.T) {
 		if d.Send(tea.BlurMsg{}); !tt.away {
 			d.Send(tea.FocusMsg{})
 		}
-		d.m.jobs.work("opening the lab", func(context.Context, func(string)) error { return tt.err }, func(error) {})
+		d.m.jobs.work("opening the lab", func(context.Context, func(i18n.Text)) error { return tt.err }, func(error) {})
 		d.m.jobs.job.since = d.m.jobs.job.since.Add(-tt.last)
 		d.Send(nil)
 		if d.Raw != tt.want || d.m.View().ReportFocus != (tt.how != "" && tt.how != "off") {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -16,7 +17,7 @@ import (
 func (rs *runs) bind() {
 	var list []live.External
 	lab := rs.lab
-	rs.jobs.work("looking for other applications", func(ctx context.Context, _ func(string)) (err error) {
+	rs.jobs.work("looking for other applications", func(ctx context.Context, _ func(i18n.Text)) (err error) {
 		list, err = lab.Externals(ctx)
 		return err
 	}, func(err error) {
@@ -30,24 +31,25 @@ func (rs *runs) bind() {
 
 func (rs *runs) chooseBinding(list []live.External) {
 	c := pane.Choose{Title: "Get variables of other applications"}
-	add := func(title, prefix string, apps []string) {
+	add := func(title i18n.Text, prefix string, apps []string) {
 		c.Options = append(c.Options, act(fmt.Sprintf("bind.%d", len(c.Options)), "", title, "", func() {
 			rs.operate(manager.Bind{Prefix: prefix, Apps: apps})
 		}))
 	}
 	for _, e := range list {
 		for _, app := range e.Others {
-			add(e.Prefix+" from "+app, e.Prefix, append(slices.Clone(e.Bound), app))
+			add(i18n.Textf("%s from %s", e.Prefix, app), e.Prefix, append(slices.Clone(e.Bound), app))
 		}
 		for i, app := range e.Bound {
-			add("No "+e.Prefix+" from "+app+" any more", e.Prefix, slices.Delete(slices.Clone(e.Bound), i, i+1))
+			add(i18n.Textf("No %s from %s any more", e.Prefix, app), e.Prefix, slices.Delete(slices.Clone(e.Bound), i, i+1))
 		}
 	}
 	switch {
 	case len(list) == 0:
 		rs.message = pane.Tell{Text: "it imports nothing from other applications"}
 	case len(c.Options) == 0:
-		rs.message = pane.Tell{Text: "no application of the deployment exports " + list[0].Prefix + "; roboconf up --domain adds one", Problem: true}
+		text := i18n.Textf("no application of the deployment exports %s; roboconf up --domain adds one", list[0].Prefix)
+		rs.message = pane.Tell{Text: text, Problem: true}
 	default:
 		rs.do(c)
 	}
@@ -55,7 +57,7 @@ func (rs *runs) chooseBinding(list []live.External) {
 
 // setLoad sets what the probes of the simulation measure.
 func (rs *runs) setLoad(l scenario.Load) {
-	switch off := rs.kind().Lacks(live.SetLoad).String(); {
+	switch off := rs.kind().Lacks(live.SetLoad); {
 	case rs.current() == nil:
 		rs.message = pane.Tell{Text: pane.NothingRuns}
 	case off != "":
@@ -63,7 +65,7 @@ func (rs *runs) setLoad(l scenario.Load) {
 	case rs.changePast(l):
 	default:
 		if err := rs.sim.Load(l); err != nil {
-			rs.message = pane.Tell{Text: err.Error(), Problem: true}
+			rs.message = problem(err)
 			return
 		}
 		rs.showRun()
@@ -77,7 +79,7 @@ func (rs *runs) askOperation() pane.Ask {
 		Then: func(line string) []pane.Intent {
 			op, err := operation.Read(line)
 			if err != nil {
-				return []pane.Intent{pane.Tell{Text: err.Error(), Problem: true}}
+				return []pane.Intent{problem(err)}
 			}
 			return []pane.Intent{pane.Operate{Op: op}}
 		},

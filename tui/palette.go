@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/assist"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/source"
@@ -39,11 +40,11 @@ func (m *Model) createItem(query string) []overlay.Item {
 	if name == "" || slices.Contains(m.snap.Files(), name) {
 		return nil
 	}
-	it := overlay.Item{Title: "Create the file " + name, Ours: true, Do: func() []pane.Intent {
+	it := overlay.Item{Title: i18n.Textf("Create the file %s", name), Do: func() []pane.Intent {
 		return []pane.Intent{files.Create{Name: name}}
 	}}
 	if err := m.snap.Free(name); err != nil {
-		it.Off = err.Error()
+		it.Off = i18n.FromError(err)
 	}
 	return []overlay.Item{it}
 }
@@ -66,11 +67,11 @@ func (m *Model) fileItems(query string) []overlay.Item {
 		if m.snap.Result.PackageOf(name) != nil && !strings.Contains(query, packages.Dir+"/") {
 			continue
 		}
-		detail := ""
+		var detail i18n.Text
 		if m.snap.Dirty[name] {
-			detail = m.look.Say("not saved")
+			detail = "not saved"
 		}
-		items = append(items, overlay.Item{Title: name, Detail: detail, Do: func() []pane.Intent {
+		items = append(items, overlay.Item{Title: i18n.Raw(name), Detail: detail, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Open{File: name}}
 		}})
 	}
@@ -80,9 +81,9 @@ func (m *Model) fileItems(query string) []overlay.Item {
 // commandItems returns the actions of the focused pane, then the global ones, then those of the other panes.
 func (m *Model) commandItems() []overlay.Item {
 	var items []overlay.Item
-	add := func(where string, actions []pane.Action) {
+	add := func(where i18n.Text, actions []pane.Action) {
 		for _, a := range actions {
-			items = append(items, overlay.Item{Title: a.Title, Ours: true, Detail: m.look.Say(where), Key: a.Key, Off: a.Off, Do: a.Do})
+			items = append(items, overlay.Item{Title: a.Title, Detail: where, Key: a.Key, Off: a.Off, Do: a.Do})
 		}
 	}
 	focused := m.panes[m.layout.focus]
@@ -102,7 +103,8 @@ func (m *Model) symbolItems(query string) []overlay.Item {
 	var items []overlay.Item
 	for _, found := range assist.Search(m.querySnapshot(), query, most) {
 		at := found.Place
-		items = append(items, overlay.Item{Title: found.Name, Detail: m.look.Say("in " + found.Container), Do: func() []pane.Intent {
+		where := i18n.Textf("in %s", found.Container)
+		items = append(items, overlay.Item{Title: i18n.Raw(found.Name), Detail: where, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Open{File: at.File, Span: source.Span{Start: at.Span.Start, End: at.Span.Start}}}
 		}})
 	}
@@ -114,7 +116,7 @@ func (m *Model) instanceItems() []overlay.Item {
 	listed := map[string]bool{}
 	add := func(path, component string) {
 		listed[path] = true
-		items = append(items, overlay.Item{Title: path, Detail: component, Do: func() []pane.Intent {
+		items = append(items, overlay.Item{Title: i18n.Raw(path), Detail: i18n.Raw(component), Do: func() []pane.Intent {
 			return []pane.Intent{pane.Select{Instance: path}, pane.Focus{Pane: "instances"}}
 		}})
 	}
@@ -143,10 +145,10 @@ func (m *Model) lineItems(query string) []overlay.Item {
 	if err != nil {
 		col = 1
 	}
-	return []overlay.Item{{Title: "Line " + query, Ours: true, Detail: file, Do: func() []pane.Intent {
+	return []overlay.Item{{Title: i18n.Textf("Line %s", query), Detail: i18n.Raw(file), Do: func() []pane.Intent {
 		doc, err := m.ws.Read(file)
 		if err != nil {
-			return []pane.Intent{pane.Tell{Text: err.Error(), Problem: true}}
+			return []pane.Intent{problem(err)}
 		}
 		at := source.NewLines(doc.Text).Offset(source.Position{Line: n, Column: col})
 		return []pane.Intent{pane.Open{File: file, Span: source.Span{Start: at, End: at}}}

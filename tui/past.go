@@ -3,7 +3,7 @@ package tui
 import (
 	"fmt"
 
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/history"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
@@ -61,7 +61,7 @@ func (rs *runs) goToMoment(entry int) {
 }
 
 // pastOff explains why there is no past to show; "" if there is one.
-func (rs *runs) pastOff() string {
+func (rs *runs) pastOff() i18n.Text {
 	switch {
 	case rs.current() == nil:
 		return pane.NothingRuns
@@ -72,35 +72,32 @@ func (rs *runs) pastOff() string {
 }
 
 // pastTitle returns the text at the right end of the first line: the time that is shown, and the key to leave it.
-func (rs *runs) pastTitle(v *live.View) string {
+func (rs *runs) pastTitle(v *live.View) i18n.Text {
 	n := tallyOf(v)
-	started, waiting, failed := n.started, n.waiting, n.failed
 	g := rs.look.Glyphs()
-	text := fmt.Sprintf(" PAST %s of %s  %s%d/%d", pane.Clock(v.Now), pane.Clock(v.Past.Of), g.Started, started, len(v.Statuses))
+	moment, key := i18n.Text("PAST %s of %s"), i18n.Text("Esc: now")
 	if v.Record != "" {
-		text = fmt.Sprintf(" TRACE %s of %s  %s%d/%d", pane.Clock(v.Now), pane.Clock(v.Past.Of), g.Started, started, len(v.Statuses))
+		moment, key = "TRACE %s of %s", "Esc: end"
 	}
-	if waiting > 0 {
-		text += fmt.Sprintf(" %s%d", g.Unresolved, waiting)
+	if !rs.past.away() {
+		key = ""
 	}
-	if failed > 0 {
-		text += fmt.Sprintf(" %s%d", g.Problem, failed)
+	counts := fmt.Sprintf("%s%d/%d", g.Started, n.started, len(v.Statuses))
+	if n.waiting > 0 {
+		counts += fmt.Sprintf(" %s%d", g.Unresolved, n.waiting)
 	}
-	switch {
-	case !rs.past.away():
-		return text + " "
-	case v.Record != "":
-		return text + "  Esc: end "
+	if n.failed > 0 {
+		counts += fmt.Sprintf(" %s%d", g.Problem, n.failed)
 	}
-	return text + "  Esc: now "
+	return i18n.Textf(" %s ", i18n.Join("  ", i18n.Textf(moment, pane.Clock(v.Now), pane.Clock(v.Past.Of)), i18n.Raw(counts), key))
 }
 
 // moment returns the note for panes that show the past: its time.
-func (rs *runs) moment(id string) string {
+func (rs *runs) moment(id string) i18n.Text {
 	if rs.past.view == nil || id != "instances" && id != "inspector" && id != "topology" {
 		return ""
 	}
-	return "at " + pane.Clock(rs.past.view.Now)
+	return i18n.Textf("at %s", pane.Clock(rs.past.view.Now))
 }
 
 // timeActions returns the actions for the past of a run.
@@ -110,7 +107,7 @@ func (rs *runs) timeActions() []pane.Action {
 	if here == "" && !rs.past.away() {
 		here = "this is the present"
 	}
-	branch := pane.First(off, rs.kind().Lacks(live.Branch).String())
+	branch := pane.First(off, rs.kind().Lacks(live.Branch))
 	if !rs.past.record {
 		branch = pane.First(here, branch)
 	}
@@ -174,7 +171,7 @@ func (rs *runs) timeMenu() {
 		a.Key = o[0]
 		options = append(options, a)
 	}
-	rs.do(pane.Choose{Title: "The past of the run", Options: options, Again: "h", Lines: []string{
+	rs.do(pane.Choose{Title: "The past of the run", Options: options, Again: "h", Lines: []i18n.Text{
 		"In the timeline, Enter goes to any moment; up and down go on from there.",
 		"What you ask of a simulation there makes another run; this one is kept.",
 	}})
@@ -195,45 +192,42 @@ func (rs *runs) compare(c pane.Compare) {
 }
 
 // comparison returns a title and a line for each instance that differs.
-func (rs *runs) comparison(a, b *live.View, now bool) (string, []overlay.Line) {
+func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line) {
 	if b.Older(a) {
 		a, b = b, a
 	}
-	title := fmt.Sprintf("From %s to %s", pane.Clock(a.Now), pane.Clock(b.Now))
+	title := i18n.Textf("From %s to %s", pane.Clock(a.Now), pane.Clock(b.Now))
 	if now {
-		title = fmt.Sprintf("From %s to now", pane.Clock(a.Now))
+		title = i18n.Textf("From %s to now", pane.Clock(a.Now))
 	}
 	differences := history.Compare(a, b)
 	if len(differences) == 0 {
 		return title, []overlay.Line{{Text: "Every instance is as it was."}}
 	}
-	lines := []overlay.Line{{Text: count(len(differences), "instance differs", "instances differ"), Heading: true}, {}}
+	lines := []overlay.Line{{Text: i18n.Plural(len(differences), "%d instance differs", "%d instances differ"), Heading: true}, {}}
 	for _, d := range differences {
-		lines = append(lines, overlay.Line{Key: d.Path, Text: rs.difference(d)})
+		lines = append(lines, overlay.Line{Key: i18n.Raw(d.Path), Text: rs.difference(d)})
 		for _, p := range d.Heard {
-			lines = append(lines, overlay.Line{Text: fmt.Sprintf("has %s from %s", p.Prefix, p.From), Off: true})
+			lines = append(lines, overlay.Line{Text: i18n.Textf("has %s from %s", p.Prefix, p.From), Off: true})
 		}
 		for _, p := range d.Lost {
-			lines = append(lines, overlay.Line{Text: fmt.Sprintf("has lost %s from %s", p.Prefix, p.From), Off: true})
+			lines = append(lines, overlay.Line{Text: i18n.Textf("has lost %s from %s", p.Prefix, p.From), Off: true})
 		}
 	}
 	return title, lines
 }
 
 // difference describes the change of an instance and its reason in one line.
-func (rs *runs) difference(d history.Difference) string {
+func (rs *runs) difference(d history.Difference) i18n.Text {
 	from, to := pane.LookOf(rs.look, d.From), pane.LookOf(rs.look, d.To)
 	switch {
 	case d.Went:
-		return fmt.Sprintf("%s %s, then removed", from.Glyph, from.Word)
+		return i18n.Textf("%s %s, then removed", from.Glyph, from.Word)
 	case d.Came:
-		return fmt.Sprintf("new: %s %s", to.Glyph, to.Word)
+		return i18n.Textf("new: %s %s", to.Glyph, to.Word)
 	case d.From == d.To:
-		return fmt.Sprintf("%s %s, as before", to.Glyph, to.Word)
+		return i18n.Textf("%s %s, as before", to.Glyph, to.Word)
 	}
-	text := fmt.Sprintf("%s %s %s %s %s", from.Glyph, from.Word, rs.look.Glyphs().ArrowR, to.Glyph, to.Word)
-	if d.Reason != "" {
-		text = locale.In(rs.cfg.Language, "%s: %s", text, rs.look.SayWhole(d.Reason))
-	}
-	return text
+	text := i18n.Textf("%s %s %s %s %s", from.Glyph, from.Word, rs.look.Glyphs().ArrowR, to.Glyph, to.Word)
+	return i18n.Join(": ", text, d.Reason)
 }

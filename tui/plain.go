@@ -8,13 +8,13 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/trace"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
+	"github.com/roboconf/workbench/tui/pane/timeline"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
@@ -31,7 +31,7 @@ type Plain struct {
 	trace *trace.Trace    // of the current run
 	read  int             // number of entries already printed
 	still bool            // the end of the run was printed
-	job   string          // the last progress text printed
+	job   i18n.Text       // the last progress text printed
 
 	hurry   bool     // the input is not interactive, so simulations run at full speed
 	program *program // a program that needs the terminal
@@ -46,10 +46,7 @@ type program struct {
 
 // NewPlain returns a terminal without a screen. The functions of the configuration are used as for one with a screen.
 func NewPlain(cfg Config) *Plain {
-	p := &Plain{look: theme.Quiet()}
-	if cfg.Language == diag.French {
-		p.look = p.look.Speaking(locale.French())
-	}
+	p := &Plain{look: theme.Quiet().Speaking(cfg.Language)}
 	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd { p.program = &program{cmd, then}; return nil }
 	if find := cfg.Deployments; find != nil { // the same lines must do the same, whether a lab runs or not
 		cfg.Deployments = func(ctx context.Context, dir string) []Deployment {
@@ -61,7 +58,7 @@ func NewPlain(cfg Config) *Plain {
 		}
 	}
 	p.m = New(cfg)
-	p.m.look, p.m.clip = p.look, p.say   // copied text is printed on its own line
+	p.m.look, p.m.clip = p.look, p.print // copied text is printed on its own line
 	p.m.layout.w, p.m.layout.h = 120, 40 // nothing is drawn, but only panes that fit on the screen can get the focus
 	return p
 }
@@ -141,11 +138,13 @@ func (p *Plain) Take() []string {
 }
 
 // say adds a sentence in the user's language to the output.
-func (p *Plain) say(english string) { p.out = append(p.out, p.look.Say(english)) }
+func (p *Plain) say(text i18n.Text, args ...any) { p.print(p.look.Say(text, args...)) }
+
+func (p *Plain) print(line string) { p.out = append(p.out, line) }
 
 // pair adds a name and a text, separated by the colon of the language. Both are already translated.
 func (p *Plain) pair(name, sentence string) {
-	p.out = append(p.out, locale.In(p.m.cfg.Language, "%s: %s", name, sentence))
+	p.say("%s: %s", name, sentence)
 }
 
 // opened prints the open application.
@@ -154,7 +153,8 @@ func (p *Plain) opened() {
 	if m.ws == nil {
 		return
 	}
-	p.say(fmt.Sprintf("%s is open: %s, %s.", m.ws.Dir(), count(len(m.snap.All), "file", "files"), count(len(m.snap.Problems), "problem", "problems")))
+	p.say("%s is open: %s, %s.", m.ws.Dir(),
+		i18n.Plural(len(m.snap.All), "%d file", "%d files"), i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems"))
 }
 
 // offer lists the samples of the welcome screen.
@@ -212,7 +212,7 @@ func (p *Plain) ask() {
 		return
 	}
 	heard := overlay.Hear(top, p.look)
-	if rest := p.rest; rest != "" && (heard.Field || overlay.Chosen(heard.Options, rest) >= 0) {
+	if rest := p.rest; rest != "" && (heard.Field || overlay.Chosen(p.look, heard.Options, rest) >= 0) {
 		p.rest = ""
 		p.answer(top, rest)
 		p.ask()
@@ -235,11 +235,11 @@ func (p *Plain) question(h overlay.Heard) {
 		if o.Key != "" {
 			key = o.Key
 		}
-		p.say(strings.TrimRight(key+"  "+o.Title+"  "+o.Off, " "))
+		p.say(i18n.Join("  ", i18n.Raw(key), o.Title, o.Off))
 	}
 	switch {
 	case h.Text != "":
-		p.say(fmt.Sprintf("Type an answer; an empty line takes %s.", h.Text))
+		p.say("Type an answer; an empty line takes %s.", h.Text)
 	case h.Field || len(h.Options) > 0:
 		p.say("Type an answer, or an empty line to cancel.")
 	}
@@ -254,7 +254,7 @@ func (p *Plain) answer(top overlay.Overlay, line string) {
 	case overlay.Hear(top, p.look).Field:
 		p.asked = nil // print the remaining options again
 	case intents == nil:
-		p.say(fmt.Sprintf("%s is none of the answers; an empty line leaves the question.", line))
+		p.say("%s is none of the answers; an empty line leaves the question.", line)
 	}
 	p.m.doAll(intents)
 }
@@ -292,7 +292,8 @@ func (p *Plain) rested(v *live.View) {
 	if rest && !p.still {
 		n := tallyOf(v)
 		started, waiting, failed := n.started, n.waiting, n.failed
-		p.say(fmt.Sprintf("At rest after %s: %d of %d started, %d waiting, %d failed.", pane.Clock(v.Now), started, len(v.Statuses), waiting, failed))
+		p.say("At rest after %s: %d of %d started, %d waiting, %d failed.",
+			pane.Clock(v.Now), started, len(v.Statuses), waiting, failed)
 	}
 	p.still = rest
 }
@@ -304,12 +305,12 @@ func lasting(state string) bool {
 }
 
 func (p *Plain) event(e trace.Entry) {
-	what := p.look.Say(e.Kind)
+	what := p.look.Say(timeline.KindName(e.Kind))
 	if e.Kind == trace.State {
 		what = pane.LookNamed(p.look, e.To).Word
 	}
 	line := strings.Join(strings.Fields(pane.Clock(e.At)+" "+e.Path+" "+what), " ")
-	if text := p.look.SayWhole(e.Text); text != "" && text != what {
+	if text := p.look.Say(e.Words); text != "" && text != what {
 		line += ", " + text
 	}
 	p.out = append(p.out, line)

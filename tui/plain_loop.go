@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -167,7 +168,7 @@ func (s *speech) receive(r result) {
 func (s *speech) print() {
 	for _, line := range s.p.Take() {
 		if _, err := fmt.Fprintln(s.out, line); err != nil {
-			s.failure = fmt.Errorf("print an answer: %w", err)
+			s.failure = i18n.Errorf("print an answer: %w", err)
 			return
 		}
 	}

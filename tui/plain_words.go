@@ -8,6 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
@@ -19,7 +20,8 @@ import (
 
 // plainWord is a command of the plain mode. Most are short names of actions.
 type plainWord struct {
-	word, french, takes, about string
+	word, french string
+	takes, about i18n.Text
 	// action is the ID of the action; if empty, do is called.
 	action string
 	do     func(p *Plain, rest string)
@@ -74,16 +76,17 @@ func (p *Plain) command(line string) {
 	}
 	for _, a := range p.all() {
 		known = append(known, a.ID)
-		if a.ID == word || a.Key != "" && (strings.EqualFold(word, a.Key) || strings.EqualFold(word, overlay.KeyName(a.Key))) && len(a.Key) > 1 {
+		isKey := strings.EqualFold(word, a.Key) || strings.EqualFold(word, overlay.KeyName(a.Key).String())
+		if a.ID == word || isKey && len(a.Key) > 1 {
 			p.act(a, rest)
 			return
 		}
 	}
 	if names := near.Names(word, known); len(names) > 0 {
-		p.say(fmt.Sprintf("No command is called %s; did you mean %s?", word, strings.Join(names, ", ")))
+		p.say("No command is called %s; did you mean %s?", word, strings.Join(names, ", "))
 		return
 	}
-	p.say(fmt.Sprintf("Unknown command %s; type help.", word))
+	p.say("Unknown command %s; type help.", word)
 }
 
 // simulate starts a simulation, or continues the open one.
@@ -120,7 +123,7 @@ func (p *Plain) action(id string) pane.Action {
 			return a
 		}
 	}
-	return pane.Action{ID: id, Title: id, Off: "this is not possible here"}
+	return pane.Action{ID: id, Title: i18n.Raw(id), Off: "this is not possible here"}
 }
 
 // act runs an action, or prints why it is disabled. If an instance follows the name of the action, it is selected
@@ -133,7 +136,7 @@ func (p *Plain) act(a pane.Action, rest string) {
 		rest, a = strings.TrimSpace(more), p.action(a.ID)
 	}
 	if a.Off != "" {
-		p.say(a.Title + ": " + a.Off)
+		p.say("%s: %s", a.Title, a.Off)
 		return
 	}
 	p.rest = rest
@@ -157,11 +160,11 @@ func (p *Plain) selects(path string) bool {
 	}
 	switch len(found) {
 	case 0:
-		p.say(fmt.Sprintf("Unknown instance %s; type status.", path))
+		p.say("Unknown instance %s; type status.", path)
 	case 1:
 		p.m.selects(pane.Selected{Instance: found[0]})
 	default:
-		p.say(fmt.Sprintf("Several instances match: %s", strings.Join(found, ", ")))
+		p.say("Several instances match: %s", strings.Join(found, ", "))
 	}
 	return len(found) == 1
 }
@@ -208,12 +211,12 @@ func (p *Plain) files() {
 		problems[pr.Place.File]++
 	}
 	for _, name := range p.m.snap.Files() {
-		line := name
+		line := i18n.Raw(name)
 		if p.m.snap.Dirty[name] {
-			line += "  not saved"
+			line = i18n.Join("  ", line, "not saved")
 		}
 		if n := problems[name]; n > 0 {
-			line += "  " + count(n, "problem", "problems")
+			line = i18n.Join("  ", line, i18n.Plural(n, "%d problem", "%d problems"))
 		}
 		p.say(line)
 	}
@@ -228,7 +231,7 @@ func (p *Plain) open(rest string) {
 	from := 1
 	if number != "" {
 		if _, err := fmt.Sscan(number, &from); err != nil || from < 1 {
-			p.say(fmt.Sprintf("%s is no line: give a number.", number))
+			p.say("%s is no line: give a number.", number)
 			return
 		}
 	}
@@ -237,13 +240,13 @@ func (p *Plain) open(rest string) {
 	}
 	doc, err := p.m.ws.Read(name)
 	if err != nil {
-		p.say(err.Error())
+		p.say(i18n.FromError(err))
 		return
 	}
 	at := source.NewLines(doc.Text).Offset(source.Position{Line: from, Column: 1})
 	p.m.texts.openFile(pane.Open{File: name, Span: source.Span{Start: at, End: at}})
 	if doc.ReadOnly != "" {
-		p.say(doc.ReadOnly.String())
+		p.say(doc.ReadOnly)
 	}
 	lines := strings.Split(strings.TrimSuffix(doc.Text, "\n"), "\n")
 	to := min(len(lines), from-1+portion)
@@ -251,7 +254,7 @@ func (p *Plain) open(rest string) {
 		p.out = append(p.out, fmt.Sprintf("%d  %s", i+1, lines[i]))
 	}
 	if to < len(lines) {
-		p.say(fmt.Sprintf("There is more: open %s:%d", name, to+1))
+		p.say("There is more: open %s:%d", name, to+1)
 	}
 }
 
@@ -261,16 +264,16 @@ func (p *Plain) line(rest string) {
 	file, n := p.m.editor.Place().File, 0
 	doc, err := p.m.ws.Read(file)
 	if err != nil {
-		p.say(err.Error())
+		p.say(i18n.FromError(err))
 		return
 	}
 	if doc.ReadOnly != "" {
-		p.say(doc.ReadOnly.String())
+		p.say(doc.ReadOnly)
 		return
 	}
 	lines := strings.Split(doc.Text, "\n")
 	if _, err := fmt.Sscan(number, &n); err != nil || n < 1 || n > len(lines) {
-		p.say(fmt.Sprintf("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines)))
+		p.say("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines))
 		return
 	}
 	if was := lines[n-1]; text == strings.TrimLeft(text, " \t") {
@@ -281,7 +284,7 @@ func (p *Plain) line(rest string) {
 	p.m.texts.replace(file, doc.Text, now)
 	at := source.NewLines(now).Offset(source.Position{Line: n, Column: 1})
 	p.m.texts.openFile(pane.Open{File: file, Span: source.Span{Start: at, End: at}})
-	p.say(fmt.Sprintf("%s: %s; editor.undo takes it back", file, count(len(p.m.snap.Problems), "problem", "problems")))
+	p.say("%s: %s; editor.undo takes it back", file, i18n.Plural(len(p.m.snap.Problems), "%d problem", "%d problems"))
 }
 
 func (p *Plain) status() {
@@ -304,7 +307,7 @@ func (p *Plain) status() {
 	}
 	if v.Rollout.HasSteps() {
 		line, _ := pane.RolloutLine(p.look, v)
-		p.say(line)
+		p.print(line)
 	}
 }
 
@@ -319,7 +322,7 @@ func (p *Plain) about(path string) {
 func (p *Plain) pane(id, filter string) {
 	pn := p.m.panes[id]
 	if pn == nil {
-		p.say(fmt.Sprintf("No pane is called %s: there are %s", id, strings.Join(paneOrder, ", ")))
+		p.say("No pane is called %s: there are %s", id, strings.Join(paneOrder, ", "))
 		return
 	}
 	if filter != "" {
@@ -329,7 +332,7 @@ func (p *Plain) pane(id, filter string) {
 			defer pane.Press(pn.Actions(), "esc")
 		}
 	}
-	if told, speaks := pn.(interface{ Spoken() []string }); speaks {
+	if told, speaks := pn.(interface{ Spoken() []i18n.Text }); speaks {
 		for _, line := range told.Spoken() {
 			p.say(line)
 		}

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os/exec"
@@ -10,8 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/colorprofile"
 
-	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/settings"
@@ -70,7 +70,7 @@ func (pf *preferences) reread(s Settings) {
 		pf.later(pf.cfg.WaitForSettings())
 	}
 	if s.Err != nil {
-		pf.message = pane.Tell{Text: s.Err.Error(), Problem: true}
+		pf.message = problem(s.Err)
 		return
 	}
 	if s.Text == pf.cfg.Settings.Text {
@@ -89,7 +89,7 @@ func (pf *preferences) reread(s Settings) {
 // problems returns the problems of the settings file.
 func (pf *preferences) problems() []settings.Problem {
 	if pf.cfg.Settings.Err != nil {
-		return []settings.Problem{{Text: pf.cfg.Settings.Err.Error()}}
+		return []settings.Problem{{Text: i18n.FromError(pf.cfg.Settings.Err)}}
 	}
 	_, problems := settings.Read(pf.cfg.Settings.Text)
 	return append(problems, pf.bind()...)
@@ -97,9 +97,9 @@ func (pf *preferences) problems() []settings.Problem {
 
 // report shows the first problem of the settings, and the number of others.
 func (pf *preferences) report(problems []settings.Problem) {
-	text := problems[0].Error()
+	text := problems[0].Words()
 	if more := len(problems) - 1; more > 0 {
-		text += fmt.Sprintf(" (%d more: ^P settings)", more)
+		text = i18n.Textf("%s (%d more: ^P settings)", text, more)
 	}
 	pf.message = pane.Tell{Text: text, Problem: true}
 }
@@ -152,7 +152,7 @@ func (pf *preferences) withKeys(actions []pane.Action) []pane.Action {
 
 // withKeyNames replaces default keys in a text by the user's keys.
 func (pf *preferences) withKeyNames(text string) string {
-	return pf.keys.Renamed(text, pf.actions, overlay.KeyName)
+	return pf.keys.Renamed(text, pf.actions, func(key string) string { return overlay.KeyName(key).String() })
 }
 
 // pressed runs the action of the focused pane that has the pressed key; false if there is none.
@@ -181,9 +181,9 @@ func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
 	}
 	for _, a := range focus.Actions() {
 		if now := pf.keys.Of(a.ID, a.Key); a.Key == key && now != key {
-			pf.message = pane.Tell{Text: overlay.KeyName(key) + " does nothing here by your settings"}
+			pf.message = pane.Tell{Text: i18n.Textf("%s does nothing here by your settings", overlay.KeyName(key))}
 			if now != "" {
-				pf.message.Text = a.Title + " is on " + overlay.KeyName(now) + " by your settings"
+				pf.message.Text = i18n.Textf("%s is on %s by your settings", a.Title, overlay.KeyName(now))
 			}
 			return true
 		}
@@ -218,17 +218,21 @@ func (pf *preferences) ownLeaders() []pane.Action {
 func (pf *preferences) showSettings() {
 	var items []overlay.Item
 	for _, p := range pf.problems() {
-		items = append(items, overlay.Item{Title: p.Error(), Do: func() []pane.Intent { pf.editSettings(); return nil }})
+		items = append(items, overlay.Item{Title: i18n.FromError(p), Do: func() []pane.Intent { pf.editSettings(); return nil }})
 	}
 	for _, s := range settings.All {
-		now := pane.First(pf.cfg.Preferences[s.Name], s.Usual())
-		items = append(items, overlay.Item{Title: s.Name + " = " + now, Detail: s.Title, Do: func() []pane.Intent {
+		now := cmp.Or(pf.cfg.Preferences[s.Name], s.Usual())
+		items = append(items, overlay.Item{Title: i18n.Textf("%s = %s", s.Name, now), Detail: s.Title, Do: func() []pane.Intent {
 			return []pane.Intent{pf.settingChoices(s, now)}
 		}})
 	}
 	for _, a := range pf.actions {
 		if now := pf.keys.Of(a.ID, a.Key); now != a.Key {
-			items = append(items, overlay.Item{Title: settings.KeyOf + a.ID + " = " + pane.First(now, "none"), Detail: "usually " + pane.First(overlay.KeyName(a.Key), "none"), Do: func() []pane.Intent { pf.editSettings(); return nil }})
+			items = append(items, overlay.Item{
+				Title:  i18n.Raw(settings.KeyOf + a.ID + " = " + cmp.Or(now, "none")),
+				Detail: i18n.Textf("usually %s", cmp.Or(overlay.KeyName(a.Key), "none")),
+				Do:     func() []pane.Intent { pf.editSettings(); return nil },
+			})
 		}
 	}
 	pf.push(overlay.NewChoiceOf("Settings", items))
@@ -236,12 +240,13 @@ func (pf *preferences) showSettings() {
 
 // settingChoices returns a dialog for the value of a setting.
 func (pf *preferences) settingChoices(s settings.Setting, now string) pane.Intent {
-	c := pane.Choose{Title: s.Name + ": " + s.Title}
+	c := pane.Choose{Title: i18n.Textf("%s: %s", s.Name, s.Title)}
 	for i, v := range s.Values {
 		if v.Word == now {
 			c.At = i
 		}
-		c.Options = append(c.Options, act("settings."+v.Word, fmt.Sprint(i+1), v.Word+": "+v.Means, "", func() { pf.set(s.Name, v.Word) }))
+		title := i18n.Textf("%s: %s", v.Word, v.Means)
+		c.Options = append(c.Options, act("settings."+v.Word, fmt.Sprint(i+1), title, "", func() { pf.set(s.Name, v.Word) }))
 	}
 	return c
 }
@@ -250,17 +255,17 @@ func (pf *preferences) settingChoices(s settings.Setting, now string) pane.Inten
 func (pf *preferences) set(name, value string) {
 	pf.keep(name, value)
 	pf.apply()
-	pf.message = pane.Tell{Text: name + " = " + value}
+	pf.message = pane.Tell{Text: i18n.Textf("%s = %s", name, value)}
 }
 
 // editSettings opens the settings in the user's editor ($VISUAL, $EDITOR).
 func (pf *preferences) editSettings() {
 	file := pf.cfg.Settings.File
-	words := strings.Fields(pane.First(pf.cfg.Getenv("VISUAL"), pf.cfg.Getenv("EDITOR"), "vi"))
+	words := strings.Fields(cmp.Or(pf.cfg.Getenv("VISUAL"), pf.cfg.Getenv("EDITOR"), "vi"))
 	pf.later(pf.cfg.Exec(exec.Command(words[0], append(words[1:], file)...), func(err error) tea.Msg {
 		return outcome(func() {
 			if err != nil {
-				pf.message = pane.Tell{Text: fmt.Sprintf("edit %s with %s: %v", file, words[0], err), Problem: true}
+				pf.message = pane.Tell{Text: i18n.Textf("edit %s with %s: %v", file, words[0], err), Problem: true}
 			}
 		})
 	}))
@@ -271,9 +276,9 @@ func (pf *preferences) nextTheme() {
 	words := settings.All[0].Values
 	at := slices.IndexFunc(words, func(v settings.Value) bool { return v.Word == pf.theme })
 	pf.set("theme", words[(max(at, 0)+1)%len(words)].Word)
-	pf.message = pane.Tell{Text: "theme: " + pf.theme}
+	pf.message = pane.Tell{Text: i18n.Textf("theme: %s", pf.theme)}
 	if pf.theme == "auto" {
-		pf.message.Text = "theme: " + pf.look.Name() + ", as the terminal is"
+		pf.message.Text = i18n.Textf("theme: %s, as the terminal is", pf.look.Name())
 	}
 }
 
@@ -288,7 +293,7 @@ func (pf *preferences) nextMouse() {
 // still reports whether animations are disabled.
 func (pf *preferences) still() bool { return pf.cfg.Preferences["motion"] == "less" }
 
-func (pf *preferences) motionTitle() string {
+func (pf *preferences) motionTitle() i18n.Text {
 	if pf.still() {
 		return "Animate messages on the picture"
 	}
@@ -304,7 +309,7 @@ func (pf *preferences) nextMotion() {
 	pf.picture.Still(pf.still())
 }
 
-func (pf *preferences) mouseTitle() string {
+func (pf *preferences) mouseTitle() i18n.Text {
 	if pf.mouse {
 		return "Mouse off: the terminal selects and copies"
 	}
@@ -324,10 +329,7 @@ func (pf *preferences) retheme() {
 	case "ascii":
 		pf.look = theme.ASCII()
 	}
-	pf.look = pf.look.In(pf.colors)
-	if pf.cfg.Language == diag.French {
-		pf.look = pf.look.Speaking(locale.French())
-	}
+	pf.look = pf.look.In(pf.colors).Speaking(pf.cfg.Language)
 	pf.dirty = true
 }
 
@@ -342,7 +344,7 @@ func (pf *preferences) keep(name, value string) {
 	}
 	pf.later(func() tea.Msg {
 		if err := pf.cfg.SavePreference(name, value); err != nil {
-			return outcome(func() { pf.message = pane.Tell{Text: err.Error(), Problem: true} })
+			return outcome(func() { pf.message = problem(err) })
 		}
 		return nil
 	})

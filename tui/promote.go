@@ -9,11 +9,10 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -40,7 +39,7 @@ func (rs *runs) runPreflight() {
 			found, err := look(context.Background(), ws.Dir())
 			for i, d := range found.Destinations {
 				if d.Invalid != nil {
-					found.Destinations[i].Off = properties.Message(d.Invalid, rs.cfg.Language)
+					found.Destinations[i].Off = rs.errorText(d.Invalid)
 				}
 			}
 			return outcome(func() {
@@ -134,7 +133,7 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 			}
 			for _, d := range list {
 				if !slices.ContainsFunc(known, func(k live.Drift) bool { return k.Path == d.Path && k.What == d.What && k.Has == d.Has }) {
-					rs.message = pane.Tell{Text: "others changed the machine " + d.Path + "; ^K 3 shows how"}
+					rs.message = pane.Tell{Text: i18n.Textf("others changed the machine %s; ^K 3 shows how", d.Path)}
 				}
 			}
 			rs.watchDrift(lab, list)
@@ -156,7 +155,8 @@ func (rs *runs) resolveDrift(r promote.Resolve) {
 		rs.message = pane.Tell{Text: cmp.Or(rs.jobs.busy(), pane.NothingRuns)}
 		return
 	}
-	what := map[string]string{live.Repair: "repairing ", live.Replace: "replacing ", live.Accept: "accepting the change of "}[r.Choice] + r.Path
+	doing := map[string]i18n.Text{live.Repair: "repairing %s", live.Replace: "replacing %s", live.Accept: "accepting the change of %s"}
+	what := i18n.Textf(doing[r.Choice], r.Path)
 	deployed := rs.deployed()
 	rs.lab.Confirm(r.Typed)
 	defer rs.lab.Confirm("")
@@ -179,10 +179,10 @@ func (rs *runs) showOpen() {
 func (rs *runs) showOpenPlan(p live.Plan, err error) {
 	d := rs.option.destination()
 	d.Steps, d.Remarks = p.Steps, max(len(p.Steps)-p.Doable, 0)
-	d.Rehearsal = append(planline.Strings(present.Visitor(p.Timeline.Visitor)), p.Rehearsal...)
+	d.Rehearsal = append(present.Visitor(p.Timeline.Visitor), p.Rehearsal...)
 	d.Faults, d.Timeline, d.Conflict = p.Faults, p.Timeline, p.Conflict
 	if err != nil {
-		d.Off = properties.Message(err, rs.cfg.Language)
+		d.Off = rs.errorText(err)
 	}
 	rs.panes["promote"].Update(promote.Opened{Destination: d, Planned: true})
 }
@@ -206,9 +206,9 @@ func (rs *runs) lookAgain() {
 // promote executes the displayed plan. It asks first if the plan has changed since, if it is not on the screen, if the
 // user did not ask for it, or if it was made without the unsaved text.
 func (rs *runs) promote(g promote.Go) {
-	c := consent{unrequested: g.Unrequested}
+	c := consent.Request{Unrequested: g.Unrequested}
 	if rs.layout.focus == "promote" && len(rs.snap.Dirty) == 0 {
-		c.seen = g.Steps
+		c.Seen = g.Steps
 	}
 	rs.askToSave(func() { rs.atDestination(g.Place, func() { rs.propose(c) }) })
 }
@@ -220,7 +220,7 @@ func (rs *runs) askToSave(then func()) {
 		then()
 		return
 	}
-	lines := append([]string{"Unsaved text is not in the plan."}, indented(files)...)
+	lines := append([]i18n.Text{"Unsaved text is not in the plan."}, indented(files)...)
 	c := pane.Confirm{Title: "Save these files, then show the plan?", Lines: lines}
 	rs.confirm(c, func() { rs.texts.savedAll(then) })
 }
@@ -242,25 +242,4 @@ func (rs *runs) atDestination(at promote.Place, then func()) {
 		return
 	}
 	rs.inLab(l, then)
-}
-
-// proposeBack shows the plan that returns the open lab to its last good version, and executes it after confirmation.
-func (rs *runs) proposeBack(c consent) {
-	const what = "looking for the last good version"
-	lab := rs.lab
-	var plan live.Plan
-	rs.jobs.work(what, func(ctx context.Context, _ func(string)) (err error) {
-		plan, err = lab.ProposeBack(ctx)
-		return err
-	}, func(err error) {
-		switch {
-		case rs.lab != lab:
-		case err != nil:
-			rs.failed(what, err)
-		case len(plan.Steps) == 0:
-			rs.message = pane.Tell{Text: "the last good version is the one that runs"}
-		default:
-			rs.confirmPlan(plan, c)
-		}
-	})
 }

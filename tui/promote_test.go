@@ -39,7 +39,7 @@ func looks() live.Preflight {
 			{
 				Lab: "bench", Title: "Processes of this host, simulated recipes",
 				Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}},
-				Steps: steps, Rehearsal: planline.Strings(present.Rehearsal(api.Rehearsal{Lasts: 17e9, New: true, Profiled: true})),
+				Steps: tui.PlanLines(steps...), Rehearsal: present.Rehearsal(api.Rehearsal{Lasts: 17e9, New: true, Profiled: true}),
 			},
 			{Lab: "containers", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 		},
@@ -72,7 +72,7 @@ func TestPromote(t *testing.T) {
 			keep("lacks")
 			p.Keys("enter")
 			p.See("some requirements are missing")
-			p.first = strings.Join(looks().Destinations[0].Steps[1:], "\n")
+			p.first = strings.Join(planline.Strings(looks().Destinations[0].Steps[1:]), "\n")
 			p.Keys("up", "enter")
 			p.See("Do this in the lab?") // the lab computes another plan than the one that was shown, so it asks again
 			p.Keys("enter")
@@ -116,7 +116,7 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
-				{Lab: "recette", Title: "recette", Off: problem.Error(), Invalid: problem},
+				{Lab: "recette", Title: "recette", Off: i18n.Pending(problem.Error()), Invalid: problem},
 				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: i18n.Pending(lacks), Fix: "check .roboconf/targets"}}},
 			}}, nil
 		},
@@ -330,12 +330,12 @@ func TestNotesOfAnEnvironmentInFrench(t *testing.T) {
 	d := drive(t, 200, 24, tui.Config{
 		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Preflight: func(context.Context, string) (live.Preflight, error) {
-			return live.Preflight{Destinations: []live.Destination{{Lab: "staging", Steps: []string{
+			return live.Preflight{Destinations: []live.Destination{{Lab: "staging", Steps: tui.PlanLines(
 				"this replaces rollout 1, which is running",
-				"refused: " + "the published ports of /front cannot change while it is deployed; " +
-					"to replace the machine, with its disk and address, run this in the folder of the application, " +
-					"then push again: " + undeploy,
-			}}}}, nil
+				"refused: "+"the published ports of /front cannot change while it is deployed; "+
+					"to replace the machine, with its disk and address, run this in the folder of the application, "+
+					"then push again: "+undeploy,
+			)}}}, nil
 		},
 	}, &m)
 	d.Keys("ctrl+k", "3")

@@ -3,7 +3,6 @@ package tui
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +10,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/simulator/trace"
@@ -30,15 +30,15 @@ type Record struct {
 func ReadRecord(file string) (Record, error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return Record{}, fmt.Errorf("open a trace: %w", err)
+		return Record{}, i18n.Errorf("open a trace: %w", err)
 	}
 	defer f.Close()
 	t, err := trace.Read(f)
 	switch {
 	case err != nil:
-		return Record{}, fmt.Errorf("open %s as a trace: %w", file, err)
+		return Record{}, i18n.Errorf("open %s as a trace: %w", file, err)
 	case t.Len() == 0:
-		return Record{}, fmt.Errorf("open %s as a trace: nothing happens in it", file)
+		return Record{}, i18n.Errorf("open %s as a trace: nothing happens in it", file)
 	}
 	return Record{Name: filepath.Base(file), Trace: t}, nil
 }
@@ -59,7 +59,8 @@ func (rs *runs) saveTrace(file string, replace bool) {
 	rs.later(func() tea.Msg {
 		if _, err := os.Stat(file); !replace && !errors.Is(err, os.ErrNotExist) {
 			return outcome(func() {
-				rs.do(pane.Confirm{Title: "Replace " + file + "?", Lines: []string{"There is such a file already."}, Then: func() []pane.Intent {
+				lines := []i18n.Text{"There is such a file already."}
+				rs.do(pane.Confirm{Title: i18n.Textf("Replace %s?", file), Lines: lines, Then: func() []pane.Intent {
 					rs.saveTrace(file, true)
 					return nil
 				}})
@@ -71,16 +72,16 @@ func (rs *runs) saveTrace(file string, replace bool) {
 			err = workspace.ReplaceFile(file, b.String())
 		}
 		return outcome(func() {
-			rs.message = pane.Tell{Text: fmt.Sprintf("saved %s in %s", count(t.Len(), "event", "events"), file)}
+			rs.message = pane.Tell{Text: i18n.Textf("saved %s in %s", i18n.Plural(t.Len(), "%d event", "%d events"), file)}
 			if err != nil {
-				rs.message = pane.Tell{Text: err.Error(), Problem: true}
+				rs.message = problem(err)
 			}
 		})
 	})
 }
 
 // recordOff explains why no trace can be opened; "" if one can.
-func (rs *runs) recordOff() string {
+func (rs *runs) recordOff() i18n.Text {
 	if rs.run != nil {
 		return "end the run first"
 	}
@@ -91,12 +92,12 @@ func (rs *runs) recordOff() string {
 func (rs *runs) askWhatToOpen() {
 	rs.do(pane.Ask{Title: "Open the trace of a run", Hint: "a file of roboconf sim --trace, or one saved here", Text: "run.jsonl", Then: func(file string) []pane.Intent {
 		var r Record
-		rs.jobs.work("reading the trace", func(context.Context, func(string)) (err error) {
+		rs.jobs.work("reading the trace", func(context.Context, func(i18n.Text)) (err error) {
 			r, err = ReadRecord(strings.TrimSpace(file))
 			return err
 		}, func(err error) {
 			if err != nil {
-				rs.message = pane.Tell{Text: err.Error(), Problem: true}
+				rs.message = problem(err)
 				return
 			}
 			rs.play(r)
@@ -107,7 +108,7 @@ func (rs *runs) askWhatToOpen() {
 
 // play shows a recorded run at its end. The user can go to each of its entries.
 func (rs *runs) play(r Record) {
-	if !rs.checkModel("show a trace") {
+	if !rs.checkModel("cannot show a trace: %s") {
 		return
 	}
 	app := rs.snap.Result.App
@@ -116,9 +117,11 @@ func (rs *runs) play(r Record) {
 	rs.past.view = rs.past.tape.At(r.Trace.Len() - 1)
 	rs.lens(Run, "timeline")
 	rs.showRun()
-	rs.message = pane.Tell{Text: fmt.Sprintf("%s: %s; Enter goes to one, F5 goes on, Shift+F5 closes", r.Name, count(r.Trace.Len(), "event", "events"))}
+	events := i18n.Plural(r.Trace.Len(), "%d event", "%d events")
+	rs.message = pane.Tell{Text: i18n.Textf("%s: %s; Enter goes to one, F5 goes on, Shift+F5 closes", r.Name, events)}
 	if strangers := history.Strangers(r.Trace, app); len(strangers) > 0 {
-		rs.message = pane.Tell{Text: "this application does not have what the trace tells of: " + strings.Join(strangers, ", "), Problem: true}
+		text := i18n.Textf("this application does not have what the trace tells of: %s", strings.Join(strangers, ", "))
+		rs.message = pane.Tell{Text: text, Problem: true}
 	}
 }
 
@@ -128,15 +131,15 @@ func (rs *runs) playOn(change []scenario.Step) {
 	var o simulator.Options
 	fresh := func() session.World { return cfg.NewWorld(v.App, o) }
 	var w session.World
-	rs.jobs.work("going back to "+pane.Clock(v.Now), func(ctx context.Context, _ func(string)) error {
+	rs.jobs.work(i18n.Textf("going back to %s", pane.Clock(v.Now)), func(ctx context.Context, _ func(i18n.Text)) error {
 		o, _ = simulationOptions(cfg, ws) // the valid lines of a profile are used even if others have errors
 		w = fresh()
 		whatif.Bring(w, v.Statuses, nil)
 		return ctx.Err()
 	}, func(error) {
-		rs.branches = branches{fresh: fresh, name: "from " + pane.Clock(v.Now) + " of " + v.Record}
+		rs.branches = branches{fresh: fresh, name: i18n.Textf("from %s of %s", pane.Clock(v.Now), v.Record)}
 		rs.showSession(session.New(w, v.App, firstSpeed))
-		rs.message = pane.Tell{Text: "a simulation goes on " + rs.branches.name}
+		rs.message = pane.Tell{Text: i18n.Textf("a simulation goes on %s", rs.branches.name)}
 		rs.perform(change)
 	})
 }

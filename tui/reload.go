@@ -3,18 +3,18 @@ package tui
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
-	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/session"
@@ -32,14 +32,14 @@ const (
 
 // reloadActions returns the actions of live reload.
 func (rs *runs) reloadActions() []pane.Action {
-	title, never := "Turn live reload on: saved files reach the lab at once", ""
+	var title, never i18n.Text = "Turn live reload on: saved files reach the lab at once", ""
 	if settings.LiveReload(rs.cfg.Preferences) {
 		title = "Turn live reload off: the lab changes only on request"
 	}
 	if rs.inEnvironment() {
 		never = "an environment is never reloaded: F5 shows the plan"
 	}
-	now := cmp.Or(rs.kind().Lacks(live.Reload).String(), never)
+	now := cmp.Or(rs.kind().Lacks(live.Reload), never)
 	return []pane.Action{
 		act("run.reload", "shift+f4", "Reload now: save, then upgrade the outdated instances", now, func() {
 			rs.texts.savedAll(func() { rs.reloadDue = reloadWanted })
@@ -68,7 +68,7 @@ func (rs *runs) toggleLiveReload() {
 }
 
 // reloadTitle returns what the title says about live reload; "" outside of a lab of this host.
-func (rs *runs) reloadTitle() string {
+func (rs *runs) reloadTitle() i18n.Text {
 	switch {
 	case rs.reloadWaits():
 		return "reload waits"
@@ -79,9 +79,6 @@ func (rs *runs) reloadTitle() string {
 	}
 	return ""
 }
-
-// waitsForText begins the message of a reload that waits.
-const waitsForText = "the reload waits for unsaved text; ^K s saves it: "
 
 // reloadWaits reports whether a reload waits for unsaved text, which may belong to the same change.
 func (rs *runs) reloadWaits() bool {
@@ -104,7 +101,8 @@ func (rs *runs) applySaved() {
 	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
 	case rs.liveReload():
 		if rs.reloadDue = max(rs.reloadDue, reloadSaved); rs.reloadWaits() && !rs.message.Problem {
-			rs.message = pane.Tell{Text: waitsForText + strings.Join(rs.unsaved(), ", ")}
+			rs.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s", strings.Join(rs.unsaved(), ", "))
+			rs.message = pane.Tell{Text: rs.reloadNote}
 		}
 	default:
 		rs.later(func() tea.Msg {
@@ -126,7 +124,7 @@ func (rs *runs) reloadIfDue() {
 		return
 	}
 	if err := session.Refusal(rs.snap.Problems); err != nil {
-		rs.message = pane.Tell{Text: "not reloaded: " + err.Error(), Problem: true}
+		rs.message = pane.Tell{Text: i18n.Textf("not reloaded: %s", err), Problem: true}
 		if at := rs.snap.Problems[slices.IndexFunc(rs.snap.Problems, check.Blocks)].Place; !at.IsZero() {
 			rs.message.Cause = pane.Open{File: at.File, Span: at.Span}
 		}
@@ -136,30 +134,16 @@ func (rs *runs) reloadIfDue() {
 	rs.reload(cause)
 }
 
-// reloadTries is how often a reload is planned while the lab changes between the plan and its execution.
-const reloadTries = 3
-
 // reload applies the saved files to the lab and upgrades its instances. A plan that needs a confirmation is shown
 // instead.
 func (rs *runs) reload(cause reloadCause) {
 	var plan live.Plan
 	lab, r, applied := rs.lab, newRequest(rs.run), false
-	if rs.request = r; rs.message.Problem || strings.HasPrefix(rs.message.Text, waitsForText) {
+	if rs.request = r; rs.message.Problem || rs.message.Text == rs.reloadNote {
 		rs.message = pane.Tell{}
 	}
-	rs.jobs.work("reloading", func(ctx context.Context, progress func(string)) (err error) {
-		for range reloadTries {
-			if plan, err = lab.ProposeReload(ctx); plan.Same && cause == reloadSaved {
-				plan = live.Plan{}
-			}
-			applied = err == nil && plan.Doable > 0 && !plan.Untrusted && !plan.Undeploys && plan.Restart == nil
-			if !applied {
-				break
-			}
-			if err = lab.Accept(plan)(ctx, progress); !errors.Is(err, live.ErrOtherPlan) {
-				break
-			}
-		}
+	rs.jobs.work("reloading", func(ctx context.Context, progress func(i18n.Text)) (err error) {
+		plan, applied, err = consent.Reload(ctx, lab, cause == reloadWanted, progress)
 		return err
 	}, func(err error) {
 		if rs.lab != lab {
@@ -169,9 +153,9 @@ func (rs *runs) reload(cause reloadCause) {
 		case applied:
 			rs.reloaded(r, plan, err)
 		case err != nil:
-			rs.message = pane.Tell{Text: "not reloaded: " + properties.Message(err, rs.cfg.Language), Problem: true}
+			rs.message = pane.Tell{Text: i18n.Textf("not reloaded: %s", rs.errorText(err)), Problem: true}
 		case len(plan.Steps) > 0:
-			rs.confirmPlan(plan, consent{unrequested: true})
+			rs.review(consent.Request{Unrequested: true}, plan, nil)
 		}
 	})
 	rs.reloading = rs.jobs.job
@@ -185,7 +169,7 @@ func (rs *runs) reloaded(r *request, p live.Plan, err error) {
 	case err == nil:
 		rs.planAccepted(p.Doable)
 	case !r.failed:
-		rs.message = pane.Tell{Text: "not reloaded: " + properties.Message(err, rs.cfg.Language), Problem: true}
+		rs.message = pane.Tell{Text: i18n.Textf("not reloaded: %s", rs.errorText(err)), Problem: true}
 	}
 	rs.showRun() // a failed instance replaces the message
 }

@@ -1,12 +1,10 @@
 package tui
 
 import (
-	"errors"
-	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -29,7 +27,7 @@ type request struct {
 	path     string               // of the instance that an operation is about; "" for any
 	expected bool                 // it is a fault, so instances that fail are no news
 	failed   bool                 // a failure was reported
-	shown    string               // the last message about it
+	shown    i18n.Text            // the last message about it
 }
 
 // newRequest returns a request that is about to be made.
@@ -72,14 +70,14 @@ func failureMessage(s manager.Status) pane.Tell {
 	f, tell := s.Failure, pane.Tell{Problem: true}
 	switch {
 	case f == nil:
-		return pane.Tell{Text: s.Path + " has a problem.", Problem: true}
+		return pane.Tell{Text: i18n.Textf("%s has a problem.", s.Path), Problem: true}
 	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready:
-		tell.Text = s.Path + "  " + explain.Word(s).String() + ": " + f.Message
+		tell.Text = i18n.Textf("%s  %s: %s", s.Path, explain.Word(s), f.Reason())
 	default:
-		tell.Text = fmt.Sprintf("%s of %s failed: %s", f.Operation, s.Path, f.Message)
+		tell.Text = i18n.Textf("%s of %s failed: %s", f.Operation, s.Path, f.Reason())
 	}
 	if f.Output() != "" {
-		tell.Text += "  " + sanitize.Plain(f.Cause.Output)
+		tell.Text = i18n.Join("  ", tell.Text, i18n.Raw(sanitize.Plain(f.Cause.Output)))
 	}
 	if pane.RecipeFailed(s) {
 		tell.Cause = pane.ShowCause{Path: s.Path}
@@ -91,7 +89,7 @@ func failureMessage(s manager.Status) pane.Tell {
 func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
 	for ; r.entries < v.Len; r.entries++ {
 		if e := v.Trace.At(r.entries); e.Problem && e.Kind == trace.Operation {
-			return pane.Tell{Text: e.Text, Problem: true}, true
+			return pane.Tell{Text: e.Words, Problem: true}, true
 		}
 	}
 	if r.expected {
@@ -107,14 +105,11 @@ func (r *request) failure(v *live.View) (tell pane.Tell, found bool) {
 	return tell, false
 }
 
-// abortEntry matches the words of manager.RolloutChanged for an abort.
-var abortEntry = regexp.MustCompile(`^rollout\s\d+\sis\saborted`)
-
 // abort returns the entry of a rollout that was aborted after the request. A view may never have that state, because
 // the way back is the next rollout.
 func (r *request) abort(v *live.View) (e trace.Entry, found bool) {
 	for ; r.searched < v.Len; r.searched++ {
-		if e := v.Trace.At(r.searched); e.Kind == trace.Operation && abortEntry.MatchString(e.Text) {
+		if e := v.Trace.At(r.searched); e.Aborted {
 			return e, true
 		}
 	}
@@ -133,27 +128,27 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 	if r.steps == 0 && !r.empty {
 		return shown, false
 	}
-	started, steps := countStarted(v), count(r.steps, "step", "steps")
+	started, steps := countStarted(v), i18n.Plural(r.steps, "%d step", "%d steps")
 	over = isSettled(v) && !v.Rollout.Open()
 	old := tallyOf(v).outdated
 	switch {
 	case shown.Text != r.shown:
 		return shown, over
 	case over && old > 0:
-		r.shown = count(old, "instance is still outdated", "instances are still outdated")
+		r.shown = i18n.Plural(old, "%d instance is still outdated", "%d instances are still outdated")
 	case over && r.empty:
 		r.shown = "everything is as the text says"
 	case over:
-		r.shown = "applied " + steps
+		r.shown = i18n.Textf("applied %s", steps)
 	case r.failed:
 		return shown, false
 	case v.Rollout.HasSteps():
 		done, all := v.Rollout.Progress()
-		r.shown = fmt.Sprintf("rolling out; %d of %d done", done, all)
+		r.shown = i18n.Textf("rolling out; %d of %d done", done, all)
 	case r.empty:
-		r.shown = fmt.Sprintf("nothing to apply; %d of %d started", started, len(v.Statuses))
+		r.shown = i18n.Textf("nothing to apply; %d of %d started", started, len(v.Statuses))
 	default:
-		r.shown = fmt.Sprintf("requested %s; %d of %d started", steps, started, len(v.Statuses))
+		r.shown = i18n.Textf("requested %s; %d of %d started", steps, started, len(v.Statuses))
 	}
 	return pane.Tell{Text: r.shown}, over
 }
@@ -163,8 +158,8 @@ func (rs *runs) followRequest() {
 	r, over := rs.request, true
 	if r != nil && r.run == rs.run {
 		if e, aborted := r.abort(rs.run.View()); aborted {
-			rs.message = pane.Tell{Text: sanitize.Plain(e.Text), Problem: true}
-			rs.panes["promote"].Update(promote.Applied{Err: errors.New(e.Text)})
+			rs.message = pane.Tell{Text: e.Words.MapRaw(sanitize.Plain), Problem: true}
+			rs.panes["promote"].Update(promote.Applied{Err: i18n.Errorf(e.Words)})
 		} else {
 			rs.message, over = r.next(rs.run.View(), rs.message)
 		}

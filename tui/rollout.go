@@ -8,11 +8,13 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -26,8 +28,8 @@ func (rs *runs) rolloutActions() []pane.Action {
 	if v := rs.current(); v != nil {
 		r = v.Rollout
 	}
-	control := func(id, title string, op manager.Op) pane.Action {
-		return wish(id, "", title, sanitize.Plain(explain.NotForRollout(r, op).String()), pane.Operate{Op: op})
+	control := func(id string, title i18n.Text, op manager.Op) pane.Action {
+		return wish(id, "", title, explain.NotForRollout(r, op).MapRaw(sanitize.Plain), pane.Operate{Op: op})
 	}
 	return []pane.Action{
 		control("rollout.pause", "Pause the rollout", manager.PauseRollout{}),
@@ -47,31 +49,7 @@ func (rs *runs) atOnceAction(key string) pane.Action {
 		off = "time is paused while you look at the past"
 	}
 	const title = "Apply at once: stop all that changes, then upgrade it"
-	return act("rollout.at-once", key, title, off, func() { rs.propose(consent{atOnce: true}) })
-}
-
-// rolloutLines returns the text of the dialog of a plan with phases. Warnings come first, so they need no scrolling.
-func (rs *runs) rolloutLines(p live.Plan) []string {
-	const frame, widest = 6, 110
-	n := 0
-	for n < len(p.Rehearsal) && strings.HasPrefix(p.Rehearsal[n], "!") {
-		n++
-	}
-	table := pane.ServingTable(rs.look, p.Timeline, min(rs.layout.w-frame, widest))
-	return slices.Concat(p.Rehearsal[:n], p.Steps, table, []string{""}, p.Rehearsal[n:])
-}
-
-// showConflict shows why a change has no rollout, and offers the ways to get one.
-func (rs *runs) showConflict(p live.Plan, lines []string) {
-	c := pane.Choose{Title: "Conflict: nothing was changed", Lines: lines}
-	if !p.Back {
-		c.Options = append(c.Options, act("plan.edit", "e", "Edit the rollout file", "", rs.editRollout))
-	}
-	if !p.Back && !p.AtOnce {
-		c.Options = append(c.Options, rs.atOnceAction("a"))
-	}
-	c.Options = append(c.Options, act("plan.close", "esc", "Close", "", func() {}))
-	rs.do(c)
+	return act("rollout.at-once", key, title, off, func() { rs.propose(consent.Request{AtOnce: true}) })
 }
 
 // editRollout opens the rollout file of the open environment, or else that of the application.
@@ -97,7 +75,8 @@ func (m *Model) drawRolloutBar() {
 	}
 	top := m.layout.h - 1 - m.layout.below
 	bar := m.grid.Sub(cell.Rect{Y: top, W: w, H: rolloutBarHeight})
-	widget.Head(bar, t, []widget.Tab{{Title: pane.RolloutStage(t, v.Rollout), Active: true}}, "", false)
+	stage := present.RolloutStage(v.Rollout).MapRaw(sanitize.Plain)
+	widget.Head(bar, t, []widget.Tab{{Title: stage, Active: true}}, "", false)
 	room := m.drawRolloutKeys(top+2) - 3
 	text, role := pane.RolloutWait(t, v)
 	if lines := cell.Wrap(text, w-2); len(lines) > 0 {
@@ -109,14 +88,13 @@ func (m *Model) drawRolloutBar() {
 // drawRolloutKeys draws the available actions of the rollout at the end of a line, and returns their first column.
 func (m *Model) drawRolloutKeys(y int) int {
 	t := m.look
-	short := map[string]string{
-		"rollout.pause": t.Say("pause"), "rollout.continue": t.Say("continue"),
-		"rollout.promote": t.Say("next stage"), "rollout.abort": t.Say("abort"),
+	short := map[string]i18n.Text{
+		"rollout.pause": "pause", "rollout.continue": "continue", "rollout.promote": "next stage", "rollout.abort": "abort",
 	}
 	keys := slices.DeleteFunc(m.sheet(), func(a pane.Action) bool { return short[a.ID] == "" || a.Off != "" })
 	for i, a := range keys {
 		if keys[i].Title = short[a.ID]; a.Key != "" {
-			keys[i].Key = m.prefs.withKeyNames("^K") + " " + overlay.KeyName(a.Key)
+			keys[i].Key = m.prefs.withKeyNames("^K") + " " + t.Say(overlay.KeyName(a.Key))
 		}
 	}
 	left := m.drawKeys(y, keys, t.Style(theme.Link), t.Style(theme.Text))

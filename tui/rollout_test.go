@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -158,8 +159,8 @@ func TestUnavailableRolloutKeys(t *testing.T) {
 // Promote wraps the phases of a plan, and counts its time line among the lines below.
 func TestPhasesInPromote(t *testing.T) {
 	p := sitInLab(t, 80, 15)
-	at := live.Destination{Lab: "bench", Title: "A lab", Rehearsal: []string{"a", "b", "c", "d"}}
-	at.Steps = []string{"1  upgrade " + strings.Repeat("/vm/web, then ", 5) + "/last; watch 2m"}
+	at := live.Destination{Lab: "bench", Title: "A lab", Rehearsal: tui.PlanLines("a", "b", "c", "d")}
+	at.Steps = tui.PlanLines("1  upgrade " + strings.Repeat("/vm/web, then ", 5) + "/last; watch 2m")
 	at.Timeline.Phases = []api.RehearsedPhase{{Number: 1}}
 	at.Timeline.Serving = []api.Series{{Type: "Web", Samples: []api.Sample{{Serving: 6, Old: 6}}}}
 	p.foresees = func(context.Context, string) (live.Preflight, error) {

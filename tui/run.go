@@ -3,7 +3,6 @@ package tui
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -14,6 +13,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"github.com/charmbracelet/x/term"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/screen"
 )
 
@@ -127,11 +127,11 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	kept := m.sessions.finalSave()
 	switch {
 	case errors.Is(err, tea.ErrProgramPanic):
-		err = errors.New("run the terminal: it broke, for the reason above; open the folder again to get unsaved text back")
+		err = i18n.Errorf("run the terminal: it broke, for the reason above; open the folder again to get unsaved text back")
 	case errors.Is(err, tea.ErrProgramKilled), errors.Is(err, tea.ErrInterrupted):
 		err = nil
 	case err != nil:
-		err = fmt.Errorf("run the terminal: %w", err)
+		err = i18n.Errorf("run the terminal: %w", err)
 	}
 	return errors.Join(err, kept)
 }

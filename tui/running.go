@@ -10,10 +10,12 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/scenario"
+	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
@@ -39,10 +41,11 @@ type runs struct {
 	request  *request         // nil unless the status line waits for its result
 	asked    *live.Question   // the last one of the server that was shown
 
-	reloadDue reloadCause // of the reload that begins as soon as it can
-	released  releaseKey  // when the releases were read
-	reloading *job        // the last reload
-	looks     int         // how often the destinations were asked for; only the last answer counts
+	reloadDue  reloadCause // of the reload that begins as soon as it can
+	reloadNote i18n.Text   // the last message about a reload that waits
+	released   releaseKey  // when the releases were read
+	reloading  *job        // the last reload
+	looks      int         // how often the destinations were asked for; only the last answer counts
 
 	deployedIn []Lab // where the application is known to be deployed
 }
@@ -74,7 +77,7 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 	case promote.Go:
 		rs.promote(i)
 	case promote.Back:
-		rs.atDestination(i.Place, func() { rs.proposeBack(consent{}) })
+		rs.atDestination(i.Place, func() { rs.proposeInLab(consent.Request{Back: true}) })
 	case promote.Destroy:
 		rs.atDestination(i.Place, rs.destroy)
 	case promote.Edit:
@@ -119,7 +122,7 @@ func (rs *runs) start() {
 	case rs.run == nil, rs.choosesFirst():
 		rs.begin()
 	case rs.mayDiffer():
-		rs.propose(consent{})
+		rs.propose(consent.Request{})
 	default:
 		rs.sim.Pause(false)
 		rs.showRun()
@@ -128,7 +131,7 @@ func (rs *runs) start() {
 
 // branchesOnStart reports whether F5 goes on from the past moment that is shown.
 func (rs *runs) branchesOnStart() bool {
-	return rs.past.view != nil && rs.kind().Lacks(live.Branch).String() == ""
+	return rs.past.view != nil && rs.kind().Lacks(live.Branch) == ""
 }
 
 // mayDiffer reports whether the run may differ from the files. For a deployment, only a plan can tell.
@@ -137,11 +140,11 @@ func (rs *runs) mayDiffer() bool { return rs.kind() == live.Deployment || rs.run
 // choosesFirst reports whether F5 offers the plan of the open lab among the other runs, instead of showing it at once.
 func (rs *runs) choosesFirst() bool { return rs.attached || rs.inEnvironment() }
 
-// checkModel reports whether the model can be run. Otherwise it shows the problems.
-func (rs *runs) checkModel(what string) bool {
+// checkModel reports whether the model can be run. Otherwise it shows the problems; refusal has a %s for them.
+func (rs *runs) checkModel(refusal i18n.Text) bool {
 	err := session.Refusal(rs.snap.Problems)
 	if err != nil {
-		rs.message = pane.Tell{Text: "cannot " + what + ": " + err.Error(), Problem: true}
+		rs.message = pane.Tell{Text: i18n.Textf(refusal, err), Problem: true}
 		rs.focus("problems")
 	}
 	return err == nil
@@ -151,7 +154,7 @@ func (rs *runs) checkModel(what string) bool {
 // deployed lab, then the last choice. Without labs, it starts a simulation.
 func (rs *runs) begin() {
 	switch {
-	case !rs.checkModel("run"):
+	case !rs.checkModel("cannot run: %s"):
 		return
 	case len(rs.cfg.Labs) == 0 && rs.kind() != live.Deployment:
 		rs.simulate()
@@ -160,7 +163,7 @@ func (rs *runs) begin() {
 	if rs.cfg.PrepareLab != nil && rs.kind() != live.Deployment {
 		rs.later(func() tea.Msg { rs.cfg.PrepareLab(); return nil })
 	}
-	c := pane.Choose{Title: "Run " + rs.snap.Result.App.Descriptor.Name, Again: "f5", Options: []pane.Action{
+	c := pane.Choose{Title: i18n.Textf("Run %s", rs.snap.Result.App.Descriptor.Name), Again: "f5", Options: []pane.Action{
 		act("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rs.chooseSimulation),
 	}}
 	usual := rs.cfg.Preferences["run"]
@@ -170,7 +173,7 @@ func (rs *runs) begin() {
 	for i, l := range rs.cfg.Labs {
 		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, rs.labOff(l), func() {
 			rs.prefs.keep("run", l.Name)
-			c := consent{written: rs.unsaved(), chosen: true}
+			c := consent.Request{Saved: rs.unsaved(), Chosen: true}
 			rs.texts.savedAll(func() { rs.inLab(l, func() { rs.propose(c) }) })
 		}))
 		if l.Name == usual {
@@ -178,7 +181,7 @@ func (rs *runs) begin() {
 		}
 	}
 	if rs.kind() == live.Deployment {
-		c.Lines = []string{rs.option.where() + " keeps running if you choose another run."}
+		c.Lines = []i18n.Text{i18n.Textf("%s keeps running if you choose another run.", rs.option.where())}
 	}
 	if slices.ContainsFunc(rs.cfg.Labs, func(l Lab) bool { return rs.labOff(l) != "" }) {
 		c.Lines = append(c.Lines, "For another kind of lab, destroy this one first: ^K 3, then x.")
@@ -189,14 +192,15 @@ func (rs *runs) begin() {
 	}
 	if l := rs.option; rs.choosesFirst() {
 		c.At = len(c.Options)
-		c.Options = append(c.Options, rs.labOption("run.plan", "e", "Show the plan for "+l.where(), func() { rs.openLab(l) }))
+		c.Options = append(c.Options, rs.labOption("run.plan", "e", i18n.Textf("Show the plan for %s", l.where()),
+			func() { rs.openLab(l) }))
 	}
 	rs.do(c)
 }
 
 // chooseSimulation starts a simulation. An open lab is closed first, and keeps running.
 func (rs *runs) chooseSimulation() {
-	if rs.checkModel("run") {
+	if rs.checkModel("cannot run: %s") {
 		rs.prefs.keep("run", "simulation")
 		rs.closeLab(rs.simulate)
 	}
@@ -262,12 +266,12 @@ func (rs *runs) launch(o simulator.Options, mistakes error) {
 	}
 }
 
-func firstLine(err error) string {
+func firstLine(err error) i18n.Text {
 	var first *profile.Error
 	if errors.As(err, &first) {
-		return first.Error()
+		return i18n.FromError(first)
 	}
-	return err.Error()
+	return i18n.FromError(err)
 }
 
 // stop cancels the current job, otherwise it ends the run. For a lab, it first asks.
@@ -275,7 +279,7 @@ func (rs *runs) stop() {
 	switch {
 	case rs.jobs.job != nil:
 		rs.jobs.job.cancel()
-		rs.message = pane.Tell{Text: rs.jobs.job.what + ": cancelling"}
+		rs.message = pane.Tell{Text: i18n.Textf("%s: cancelling", rs.jobs.job.what)}
 	case rs.kind() == live.Deployment:
 		rs.askToEnd()
 	case rs.past.record:
@@ -289,7 +293,7 @@ func (rs *runs) stop() {
 func (rs *runs) pace(by int) {
 	rs.sim.SetSpeed(rs.sim.Next(by))
 	rs.showRun()
-	rs.message = pane.Tell{Text: "speed " + rs.sim.Speed().String()}
+	rs.message = pane.Tell{Text: i18n.Textf("speed %s", rs.sim.Speed().String())}
 }
 
 // operate requests operations, in order. Undeploying needs a confirmation in every run.
@@ -302,14 +306,15 @@ func (rs *runs) operate(ops ...manager.Op) {
 		return
 	}
 	do := func() { rs.perform(steps) }
-	var paths, losses []string
+	var paths []string
+	var losses []i18n.Text
 	for _, op := range ops {
-		if path, is := undeployed(op); is {
-			paths, losses = append(paths, cmp.Or(path, "/")), append(losses, rs.losses(path)...)
+		if path, is := consent.Undeployed(op); is {
+			paths, losses = append(paths, cmp.Or(path, "/")), append(losses, consent.Losses(rs.run.View(), path)...)
 		}
 	}
 	if paths != nil && !rs.inEnvironment() {
-		rs.confirm(pane.Confirm{Title: "Undeploy " + strings.Join(paths, ", ") + "?", Lines: losses}, do)
+		rs.confirm(pane.Confirm{Title: i18n.Textf("Undeploy %s?", strings.Join(paths, ", ")), Lines: losses}, do)
 		return
 	}
 	rs.confirmSteps(steps, do)
@@ -333,11 +338,11 @@ func (rs *runs) changeable(steps ...scenario.Step) bool {
 }
 
 func (rs *runs) runActions() []pane.Action {
-	none, still := "", ""
+	var none, still i18n.Text
 	if rs.run == nil {
 		none = pane.NothingRuns
 	}
-	virtual := cmp.Or(none, rs.kind().Lacks(live.Pause).String())
+	virtual := cmp.Or(none, rs.kind().Lacks(live.Pause))
 	if rs.past.view != nil {
 		virtual = pane.First(virtual, "time is paused while you look at the past")
 	}
@@ -346,8 +351,8 @@ func (rs *runs) runActions() []pane.Action {
 		still = "pause first"
 	}
 	title, off := rs.startTitle()
-	unbindable := cmp.Or(rs.kind().Lacks(live.Bind).String(), rs.jobs.busy())
-	why := ""
+	unbindable := cmp.Or(rs.kind().Lacks(live.Bind), rs.jobs.busy())
+	var why i18n.Text
 	if rs.current() == nil {
 		why = pane.NothingRuns
 	}
@@ -371,7 +376,7 @@ func (rs *runs) runActions() []pane.Action {
 }
 
 // simulateOff explains why no simulation can be started; "" if one can.
-func (rs *runs) simulateOff() string {
+func (rs *runs) simulateOff() i18n.Text {
 	if rs.kind() == live.Simulation {
 		return "a simulation is already open"
 	}
@@ -379,7 +384,7 @@ func (rs *runs) simulateOff() string {
 }
 
 // startTitle returns the title of the action of F5, or why it is disabled.
-func (rs *runs) startTitle() (title, off string) {
+func (rs *runs) startTitle() (title, off i18n.Text) {
 	switch {
 	case rs.jobs.job != nil:
 		return "Run the application", rs.jobs.busy()
@@ -398,23 +403,23 @@ func (rs *runs) startTitle() (title, off string) {
 }
 
 // stopAction returns the action that cancels a job or ends the run.
-func (rs *runs) stopAction(none string) pane.Action {
+func (rs *runs) stopAction(none i18n.Text) pane.Action {
 	switch {
 	case rs.jobs.job != nil:
-		return act("run.stop", "shift+f5", "Cancel: "+rs.jobs.job.what, "", rs.stop)
+		return act("run.stop", "shift+f5", i18n.Textf("Cancel: %s", rs.jobs.job.what), "", rs.stop)
 	case rs.past.record:
 		return act("run.stop", "shift+f5", "Close the trace", "", rs.stop)
 	case len(rs.branches.rest) > 0:
 		return act("run.stop", "shift+f5", "End this run, return to the one before", none, rs.stop)
 	case rs.inEnvironment():
-		return act("run.stop", "shift+f5", "Close "+rs.option.where(), "", rs.stop)
+		return act("run.stop", "shift+f5", i18n.Textf("Close %s", rs.option.where()), "", rs.stop)
 	case rs.kind() == live.Deployment:
-		return act("run.stop", "shift+f5", "Undeploy "+rs.option.where(), "", rs.stop)
+		return act("run.stop", "shift+f5", i18n.Textf("Undeploy %s", rs.option.where()), "", rs.stop)
 	}
 	return act("run.stop", "shift+f5", "Stop the simulation", none, rs.stop)
 }
 
-func (rs *runs) pauseTitle() string {
+func (rs *runs) pauseTitle() i18n.Text {
 	if rs.sim != nil && rs.sim.Paused() {
 		return "Go on"
 	}
@@ -433,8 +438,8 @@ func (rs *runs) followText() {
 		return
 	}
 	if err := session.Refusal(rs.snap.Problems); err != nil {
-		rs.message.Text += ". The run does not get it yet: " + err.Error()
+		rs.message.Text = i18n.Textf("%s. The run does not get it yet: %s", rs.message.Text, err)
 		return
 	}
-	rs.propose(consent{})
+	rs.propose(consent.Request{})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -119,7 +120,7 @@ func (s *search) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 			if a.Key == key && a.Off == "" {
 				return a.Do(), a.ID == "search.go" || a.ID == "search.replace"
 			} else if a.Key == key {
-				return []pane.Intent{pane.Tell{Text: a.Title + ": " + a.Off}}, false
+				return []pane.Intent{pane.Disabled(a.Title, a.Off)}, false
 			}
 		}
 		s.field().Update(msg)
@@ -129,7 +130,7 @@ func (s *search) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 
 // Actions returns the actions of the search.
 func (s *search) Actions() []pane.Action {
-	none, off := "", ""
+	var none, off i18n.Text
 	if len(s.found.Hits) == 0 {
 		none = "nothing is found"
 	}
@@ -170,7 +171,8 @@ func (lang *language) visitHit(h filesearch.Hit) {
 		lang.trail = append(lang.trail, at)
 	}
 	lang.texts.openFile(pane.Open{File: h.File, Span: source.Span{Start: h.Span.Start, End: h.Span.Start}})
-	lang.message = pane.Tell{Text: fmt.Sprintf("hit %d of %d; ^K / shows the list again", lang.search.list.At+1, len(lang.search.found.Hits))}
+	lang.message = pane.Tell{Text: i18n.Textf("hit %d of %d; ^K / shows the list again", lang.search.list.At+1,
+		len(lang.search.found.Hits))}
 }
 
 // nextHit shows the next hit of the last search, in any file.
@@ -180,14 +182,14 @@ func (lang *language) nextHit() {
 	lang.visitHit(s.found.Hits[s.list.At])
 }
 
-func (lang *language) hitsOff() string {
+func (lang *language) hitsOff() i18n.Text {
 	if lang.search == nil || len(lang.search.found.Hits) == 0 {
 		return "nothing was found in all files yet"
 	}
 	return ""
 }
 
-func (lang *language) textOff() string {
+func (lang *language) textOff() i18n.Text {
 	if lang.editor.Place().File == "" {
 		return "no file is open: ^O opens one"
 	}
@@ -212,7 +214,7 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 	foot := 3
 	rows := in.Sub(cell.Rect{Y: listTop, W: w, H: h - listTop - foot - 1})
 	if len(s.found.Hits) == 0 {
-		hint := "No file has this text."
+		hint := i18n.Text("No file has this text.")
 		if s.what.Text == "" {
 			hint = "Type what to look for, in every file of the folder."
 		}
@@ -223,7 +225,7 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 		in.Fill(cell.Rect{Y: h - foot - 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 		s.drawChange(in.Sub(cell.Rect{Y: h - foot, W: w, H: foot - 1}), t)
 	}
-	keys := "Enter goes there  Tab field  ^R replaces all  ^X leaves out  ^L case  Esc"
+	keys := i18n.Join("  ", "Enter goes there", "Tab field", "^R replaces all", "^X leaves out", "^L case", "Esc")
 	in.Put(1, h-1, cell.Cut(t.Say(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
@@ -237,8 +239,8 @@ func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 	label := cell.Width(t.Say("Replace")) + 3
 	room := max(8, w-label-max(cell.Width(tally), cell.Width(cases))-4)
 	for y, field := range []*widget.Input{&s.what, &s.with} {
-		in.Put(1, y, t.Say([...]string{"Find", "Replace"}[y]), t.Style(theme.Link))
-		at := field.Draw(in.Sub(cell.Rect{X: label, Y: y, W: room, H: 1}), t, [...]string{"a text", "with"}[y])
+		in.Put(1, y, t.Say([...]i18n.Text{"Find", "Replace"}[y]), t.Style(theme.Link))
+		at := field.Draw(in.Sub(cell.Rect{X: label, Y: y, W: room, H: 1}), t, [...]i18n.Text{"a text", "with"}[y])
 		if f.Cursor != nil && (y == 1) == s.second {
 			*f.Cursor = pane.Point{X: label + 1 + at, Y: y + 1, Show: true}
 		}
@@ -248,15 +250,15 @@ func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 }
 
 // tally returns the number of hits.
-func (s *search) tally() string {
+func (s *search) tally() i18n.Text {
 	n := len(s.found.Hits)
 	switch {
 	case s.what.Text == "":
 		return ""
 	case s.found.More:
-		return fmt.Sprintf("more than %d", n)
+		return i18n.Textf("more than %d", n)
 	}
-	return count(n, "hit", "hits") + "  " + count(s.found.Files, "file", "files")
+	return i18n.Textf("%s  %s", i18n.Plural(n, "%d hit", "%d hits"), i18n.Plural(s.found.Files, "%d file", "%d files"))
 }
 
 func (s *search) drawHits(g *cell.Grid, t *theme.Theme) {
@@ -303,7 +305,7 @@ func (s *search) drawChange(g *cell.Grid, t *theme.Theme) {
 		drawHit(g.Sub(cell.Rect{X: 3, Y: y, W: w - 4, H: 1}), t, h, t.Style(role))
 	}
 	now := s.found.Hits[s.list.At]
-	why := ""
+	var why i18n.Text
 	switch {
 	case now.Locked:
 		why = "This file cannot be changed here: it is not in UTF-8, or too long."

@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 
@@ -63,7 +64,7 @@ func (ss *sessions) saveState() {
 	if work := ss.saveWork(); work != nil {
 		ss.later(func() tea.Msg {
 			if err := work(); err != nil {
-				return outcome(func() { ss.message = pane.Tell{Text: err.Error(), Problem: true} })
+				return outcome(func() { ss.message = problem(err) })
 			}
 			return nil
 		})
@@ -123,7 +124,7 @@ func (ss *sessions) restore(d sessionState) {
 		if d.Lens <= Run {
 			ss.layout.lens = d.Lens
 		}
-		ss.focus(pane.First(d.Focus, "editor"))
+		ss.focus(cmp.Or(d.Focus, "editor"))
 	}
 	var texts []pane.Show
 	for _, f := range d.Files {
@@ -145,7 +146,7 @@ func (ss *sessions) reopen(ws *workspace.Workspace, files []editor.Opened, then 
 		for _, f := range files {
 			if doc, err := ws.Read(f.File); err == nil {
 				there = append(there, f)
-				texts = append(texts, pane.Show{File: f.File, Text: doc.Text, ReadOnly: doc.ReadOnly.String()})
+				texts = append(texts, pane.Show{File: f.File, Text: doc.Text, ReadOnly: doc.ReadOnly})
 			}
 		}
 		return outcome(func() {

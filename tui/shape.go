@@ -1,9 +1,8 @@
 package tui
 
 import (
-	"fmt"
-
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/pane"
@@ -13,13 +12,13 @@ import (
 func (ed *edits) copyInstance(c pane.Copies) {
 	edits, err := refactor.Copy(ed.snap.Result, c.Path, c.Name)
 	path := model.Parent(c.Path) + "/" + c.Name
-	ed.reshape(fmt.Sprintf("added %s to the text", path), pane.Selected{Instance: path}, edits, err)
+	ed.reshape(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, edits, err)
 }
 
 // deleteInstance removes an instance from the files and, after confirmation, from the run.
 func (ed *edits) deleteInstance(d pane.Deletes) {
 	edits, err := refactor.Delete(ed.snap.Result, d.Path)
-	ed.reshape(fmt.Sprintf("removed %s from the text", d.Path), pane.Selected{Instance: model.Parent(d.Path)}, edits, err)
+	ed.reshape(i18n.Textf("removed %s from the text", d.Path), pane.Selected{Instance: model.Parent(d.Path)}, edits, err)
 }
 
 // addInstance adds an instance to the files and to the run.
@@ -29,20 +28,20 @@ func (ed *edits) addInstance(a pane.Adds) {
 		c.Edits = append(c.Edits, source.Edit{Place: source.Place{File: f.Name}, With: f.Text})
 	}
 	path := a.Parent + "/" + a.Name
-	ed.reshape(fmt.Sprintf("added %s to the text", path), pane.Selected{Instance: path}, c.Edits, err)
+	ed.reshape(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, c.Edits, err)
 }
 
 // addToList adds an import or a child to a component.
 func (ed *edits) addToList(e pane.Enlists) {
 	edits, err := refactor.Enlist(ed.snap.Result, e.Component, e.List, e.Entry)
-	ed.reshape(fmt.Sprintf("%s is among the %s of %s now", e.Entry, e.List, e.Component), pane.Selected{}, edits, err)
+	ed.reshape(i18n.Textf("%s is among the %s of %s now", e.Entry, e.List, e.Component), pane.Selected{}, edits, err)
 	if err == nil {
 		ed.beside(edits[0].Place)
 	}
 }
 
 // reshape applies edits as one step that can be undone, selects the result, and lets a run follow.
-func (ed *edits) reshape(title string, then pane.Selected, edits []source.Edit, err error) {
+func (ed *edits) reshape(title i18n.Text, then pane.Selected, edits []source.Edit, err error) {
 	if err == nil {
 		err = editable(ed.ws, edits)
 	}
@@ -51,7 +50,7 @@ func (ed *edits) reshape(title string, then pane.Selected, edits []source.Edit, 
 		d, err = ed.applyChange(title, source.Change{Edits: edits})
 	}
 	if err != nil {
-		ed.message = pane.Tell{Text: err.Error(), Problem: true}
+		ed.message = problem(err)
 		return
 	}
 	d.shape = true
@@ -59,6 +58,6 @@ func (ed *edits) reshape(title string, then pane.Selected, edits []source.Edit, 
 		ed.selects(then)
 		ed.beside(ed.declaration(then))
 	}
-	ed.message = pane.Tell{Text: title + "; ^K u undoes it"}
+	ed.message = pane.Tell{Text: i18n.Textf("%s; ^K u undoes it", title)}
 	ed.followText()
 }

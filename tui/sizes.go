@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
+
 	tea "charm.land/bubbletea/v2"
 )
 
@@ -107,7 +109,7 @@ func (m *Model) grow(wider, higher int) {
 }
 
 // fixed explains why the size of the focused pane cannot be changed; "" if it can.
-func (m *Model) fixed() string {
+func (m *Model) fixed() i18n.Text {
 	if m.layout.zoomed || sizeOf(m.layout.w, m.layout.h) <= narrow {
 		return "one pane has the whole screen"
 	}

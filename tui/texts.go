@@ -2,7 +2,6 @@ package tui
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/editor/assist"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -65,10 +65,10 @@ func (tx *texts) openFile(o pane.Open) {
 				return
 			}
 			if err != nil {
-				tx.message = pane.Tell{Text: err.Error(), Problem: true}
+				tx.message = problem(err)
 				return
 			}
-			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly.String()})
+			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
 		})
 	})
 }
@@ -127,7 +127,7 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 		return outcome(func() {
 			tx.saved(ws, file, written, err, then)
 			if err == nil && tx.ws == ws && now.Encoding != before.Encoding {
-				tx.message = pane.Tell{Text: fmt.Sprintf("saved %s as %s; it was %s", file, now.Encoding, before.Encoding)}
+				tx.message = pane.Tell{Text: i18n.Textf("saved %s as %s; it was %s", file, now.Encoding, before.Encoding)}
 			}
 		})
 	}
@@ -142,11 +142,11 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 	case errors.Is(err, workspace.ErrChanged) && errors.As(err, &at):
 		tx.askOverwrite(at.Path) // this may be another one of the files that are saved together
 	case err != nil:
-		tx.message = pane.Tell{Text: err.Error(), Problem: true}
+		tx.message = problem(err)
 	default:
-		tx.message = pane.Tell{Text: "saved " + file}
+		tx.message = pane.Tell{Text: i18n.Textf("saved %s", file)}
 		if n := len(written) - 1; n > 0 {
-			tx.message.Text = fmt.Sprintf("saved %s, with %s changed together", file, count(n, "file", "files"))
+			tx.message.Text = i18n.Textf("saved %s, with %s changed together", file, i18n.Plural(n, "%d file", "%d files"))
 		}
 		tx.refresh(tx.ws.Snapshot())
 		for _, s := range written {
@@ -163,7 +163,7 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 func (tx *texts) askOverwrite(file string) {
 	tx.push(overlay.NewChoice(pane.Choose{
 		Title: "Changed on disk",
-		Lines: []string{file + " was changed by another program. Your text does not hold that change."},
+		Lines: []i18n.Text{i18n.Textf("%s was changed by another program. Your text does not hold that change.", file)},
 		Options: []pane.Action{
 			act("changed.look", "l", "Look at what changed first", "", func() { tx.later(tx.lookAtDisk(tx.ws, file)) }),
 			act("changed.overwrite", "o", "Overwrite it with your text", "", func() { tx.save(file, true) }),
@@ -205,7 +205,7 @@ func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, 
 		return
 	}
 	if err != nil {
-		tx.message = pane.Tell{Text: err.Error(), Problem: true}
+		tx.message = problem(err)
 		return
 	}
 	tx.refresh(ws.Snapshot())
@@ -273,7 +273,7 @@ func (tx *texts) copy(text string) {
 
 // replace applies the replacement as one step that can be undone.
 func (s *search) replace(c source.Change, n int) {
-	s.m.edits.change(count(n, "place replaced", "places replaced"), c)
+	s.m.edits.change(i18n.Plural(n, "%d place replaced", "%d places replaced"), c)
 }
 
 // explore selects a folder, or a file that the editor cannot show, in the explorer.

@@ -1,12 +1,11 @@
 package tui
 
 import (
-	"fmt"
-
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -31,7 +30,7 @@ type tourState struct {
 
 // tourStep is a step of the tour.
 type tourStep struct {
-	text string
+	text i18n.Text
 	done func(m *lessons) bool
 }
 
@@ -71,7 +70,7 @@ func (ls *lessons) answering() bool {
 
 // tourActions returns the actions that start, continue and end the tour.
 func (ls *lessons) tourActions() []pane.Action {
-	off, on := "", ""
+	var off, on i18n.Text
 	if ls.cfg.Tour == nil {
 		off = "there is no tour"
 	}
@@ -126,7 +125,7 @@ func (ls *lessons) tourTaken() {
 	t.Taken = true
 	ls.later(func() tea.Msg {
 		if err := t.Take(); err != nil {
-			return outcome(func() { ls.message = pane.Tell{Text: err.Error(), Problem: true} })
+			return outcome(func() { ls.message = problem(err) })
 		}
 		return nil
 	})
@@ -146,15 +145,15 @@ func (ls *lessons) drawTour() {
 	}
 	t, top := ls.look, ls.layout.h-1-tourHeight
 	strip := ls.grid.Sub(cell.Rect{Y: top, W: ls.layout.w, H: tourHeight})
-	note := "^N goes on, ^K 0 ends the tour"
+	note := i18n.Text("^N goes on, ^K 0 ends the tour")
 	switch {
 	case ls.tour.at+1 == len(tourSteps):
 		note = "^N ends the tour"
 	case ls.tour.done:
 		note = "done: ^N goes on"
 	}
-	tabs := []widget.Tab{{Title: fmt.Sprintf("Tour, step %d of %d", ls.tour.at+1, len(tourSteps)), Active: true}}
-	widget.Head(strip, t, tabs, ls.prefs.withKeyNames(t.Say(note)), true)
+	tabs := []widget.Tab{{Title: i18n.Textf("Tour, step %d of %d", ls.tour.at+1, len(tourSteps)), Active: true}}
+	widget.Head(strip, t, tabs, ls.prefs.withUserKeys(note), true)
 	ls.clickAreas = append(ls.clickAreas, clickArea{top, 0, ls.layout.w, func() []pane.Intent { return []pane.Intent{pane.Act{ID: "tour.next"}} }})
 	for i, line := range cell.Wrap(ls.prefs.withKeyNames(t.Say(tourSteps[ls.tour.at].text)), ls.layout.w-3) {
 		strip.Put(2, i+1, line, t.Style(theme.Text))

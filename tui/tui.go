@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/autosave"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
@@ -26,7 +27,8 @@ import (
 
 // Sample is an application that the welcome screen offers.
 type Sample struct {
-	Name, Title string
+	Name  string
+	Title i18n.Text
 	// Open returns a folder with a copy of the sample, which may be changed.
 	Open func() (dir string, err error)
 }

@@ -1,7 +1,7 @@
 package tui
 
 import (
-	"fmt"
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -9,6 +9,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -75,7 +76,7 @@ func (fs *firstScreen) welcomed(msg tea.Msg) {
 
 // welcomeActions returns the actions of the welcome screen.
 func (fs *firstScreen) welcomeActions() []pane.Action {
-	none := ""
+	var none i18n.Text
 	if fs.apps.welcome.list.Len == 0 {
 		none = "the list is empty"
 	}
@@ -109,11 +110,11 @@ func (fs *firstScreen) openSelected() {
 // openSample copies a sample and opens it.
 func (fs *firstScreen) openSample(s Sample) {
 	group := fs.cfg.Group
-	fs.message = pane.Tell{Text: "Opening " + s.Name + "…"}
+	fs.message = pane.Tell{Text: i18n.Textf("Opening %s…", s.Name)}
 	fs.later(func() tea.Msg {
 		dir, err := s.Open()
 		if err != nil {
-			return outcome(func() { fs.apps.opened(nil, fmt.Errorf("open the sample %s: %w", s.Name, err)) })
+			return outcome(func() { fs.apps.opened(nil, i18n.Errorf("open the sample %s: %w", s.Name, err)) })
 		}
 		ws, err := group.Add(dir)
 		return outcome(func() { fs.message = pane.Tell{}; fs.apps.opened(ws, err) })
@@ -159,7 +160,7 @@ func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
 	w, _ := g.Size()
 	x := g.Put(1, 0, "Roboconf Workbench", t.Style(theme.TitleFocused))
 	g.Put(x+2, 0, cell.Cut(fs.cfg.Version, w-x-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
-	paragraph := func(text string, role theme.Role) {
+	paragraph := func(text i18n.Text, role theme.Role) {
 		for _, line := range cell.Wrap(t.Say(text), w-1) {
 			g.Put(1, y, line, t.Style(role))
 			y++
@@ -185,8 +186,8 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 		if a.Off != "" || a.ID == "welcome.leave" { // the same as q
 			continue
 		}
-		a.Key, a.Title = t.Say(overlay.KeyName(a.Key)), t.Say(a.Title)
-		n := cell.Width(a.Key + " " + a.Title)
+		a.Key = t.Say(overlay.KeyName(a.Key))
+		n := cell.Width(a.Key + " " + t.Say(a.Title))
 		if x+n > w {
 			rows, x = append(rows, nil), 1
 		}
@@ -196,7 +197,7 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 		x, y := 1, h-len(rows)+i
 		for _, a := range row {
 			x = g.Put(x, y, a.Key, t.Style(theme.Link)) + 1
-			x = g.Put(x, y, a.Title, t.Style(theme.Text)) + 3
+			x = g.Put(x, y, t.Say(a.Title), t.Style(theme.Text)) + 3
 		}
 	}
 	return h - len(rows)
@@ -237,16 +238,16 @@ func deployedIn(t *theme.Theme, r Recent) string {
 	names := func(environments []string) string {
 		var list []string
 		for _, name := range environments {
-			list = append(list, pane.First(name, t.Say("lab")))
+			list = append(list, cmp.Or(name, t.Say("lab")))
 		}
 		return strings.Join(list, ", ")
 	}
 	var parts []string
 	if len(r.Running) > 0 {
-		parts = append(parts, t.Glyphs().Started+" "+t.Say("running: "+names(r.Running)))
+		parts = append(parts, t.Glyphs().Started+" "+t.Say("running: %s", names(r.Running)))
 	}
 	if len(r.Unknown) > 0 {
-		parts = append(parts, t.Glyphs().Unsure+" "+t.Say("deployed, state unknown: "+names(r.Unknown)))
+		parts = append(parts, t.Glyphs().Unsure+" "+t.Say("deployed, state unknown: %s", names(r.Unknown)))
 	}
 	return strings.Join(parts, "  ")
 }

@@ -2,11 +2,11 @@ package tui
 
 import (
 	"context"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -51,10 +51,11 @@ func (rs *runs) trials() func() session.World {
 
 // experiment is a change that can be tried in a simulation.
 type experiment struct {
-	key, title string
-	off        string // why it is impossible
-	steps      []scenario.Step
-	real       func() // applies the change; nil to execute the steps
+	key   string
+	title i18n.Text
+	off   i18n.Text // why it is impossible
+	steps []scenario.Step
+	real  func() // applies the change; nil to execute the steps
 }
 
 // experiments returns the changes that can be tried for an instance.
@@ -62,7 +63,7 @@ func (rs *runs) experiments(path string) []experiment {
 	v := rs.current()
 	s, _ := v.Status(path)
 	machine := v.MachineOf(path)
-	unmade := ""
+	var unmade i18n.Text
 	if at, _ := v.Status(machine); at.State == lifecycle.NotDeployed {
 		unmade = "its machine is not deployed"
 	}
@@ -70,29 +71,32 @@ func (rs *runs) experiments(path string) []experiment {
 	if s.Machine {
 		stop, again = manager.StopAll{Path: path}, manager.DeployAndStart{Path: path}
 	}
-	stopped := ""
+	var stopped i18n.Text
 	if !s.Machine {
-		stopped = explain.NotStoppable(s.State, false).String()
+		stopped = explain.NotStoppable(s.State, false)
 	}
 	remove := []scenario.Step{scenario.Do{Op: manager.Remove{Path: path}}}
 	if s.State != lifecycle.NotDeployed {
 		remove = []scenario.Step{scenario.Do{Op: manager.UndeployAll{Path: path}}, scenario.Do{Op: manager.Remove{Path: path, Deferred: true}}}
 	}
 	name, more, alone := rs.another(v, path)
+	crash := []scenario.Step{scenario.Break{Fault: fault.Crash{Machine: machine}}}
 	return []experiment{
-		{"k", "Machine " + machine + " is killed", unmade, []scenario.Step{scenario.Break{Fault: fault.Crash{Machine: machine}}}, nil},
-		{"t", path + " is stopped", pane.First(unmade, stopped), []scenario.Step{scenario.Do{Op: stop}}, nil},
-		{"s", path + " is ten times slower, and starts again", pane.First(unmade, stopped), []scenario.Step{
+		{"k", i18n.Textf("Machine %s is killed", machine), unmade, crash, nil},
+		{"t", i18n.Textf("%s is stopped", path), pane.First(unmade, stopped), []scenario.Step{scenario.Do{Op: stop}}, nil},
+		{"s", i18n.Textf("%s is ten times slower, and starts again", path), pane.First(unmade, stopped), []scenario.Step{
 			scenario.Break{Fault: fault.Slow{Path: path, Factor: 10}}, scenario.Do{Op: stop}, scenario.Do{Op: again},
 		}, nil},
-		{"r", path + " is removed", "", remove, func() { rs.edits.deleteInstance(pane.Deletes{Path: path}) }},
-		{"a", "There is one more: " + name, alone, more, func() { rs.edits.copyInstance(pane.Copies{Path: path, Name: name}) }},
+		{"r", i18n.Textf("%s is removed", path), "", remove, func() { rs.edits.deleteInstance(pane.Deletes{Path: path}) }},
+		{"a", i18n.Textf("There is one more: %s", name), alone, more, func() {
+			rs.edits.copyInstance(pane.Copies{Path: path, Name: name})
+		}},
 	}
 }
 
 // another returns the name of a copy of an instance and the steps that add it with its contents, or why this is
 // impossible.
-func (rs *runs) another(v *live.View, path string) (name string, steps []scenario.Step, alone string) {
+func (rs *runs) another(v *live.View, path string) (name string, steps []scenario.Step, alone i18n.Text) {
 	name = rs.tree.Free(path)
 	declared := model.Find(v.App.Instances, path)
 	if declared == nil {
@@ -107,7 +111,7 @@ func (rs *runs) another(v *live.View, path string) (name string, steps []scenari
 }
 
 // whatIfOff explains why no change can be tried; "" if one can.
-func (rs *runs) whatIfOff() string {
+func (rs *runs) whatIfOff() i18n.Text {
 	switch {
 	case rs.current() == nil:
 		return pane.NothingRuns
@@ -124,7 +128,7 @@ func (rs *runs) whatIfOff() string {
 
 // whatIf lets the user choose a change to try for the selected instance.
 func (rs *runs) whatIf() {
-	c := pane.Choose{Title: "What if?", Again: "v", Lines: []string{"It is tried in a simulation first. Nothing happens to the run."}}
+	c := pane.Choose{Title: "What if?", Again: "v", Lines: []i18n.Text{"It is tried in a simulation first. Nothing happens to the run."}}
 	for _, s := range rs.experiments(rs.sel.Instance) {
 		c.Options = append(c.Options, act("whatif."+s.key, s.key, s.title, s.off, func() { rs.tryExperiment(s) }))
 	}
@@ -136,7 +140,7 @@ func (rs *runs) tryExperiment(s experiment) {
 	v, trial := rs.current(), rs.trials()
 	var with session.World
 	var o whatif.Outcome
-	rs.jobs.work("trying it in a simulation", func(ctx context.Context, _ func(string)) error {
+	rs.jobs.work("trying it in a simulation", func(ctx context.Context, _ func(i18n.Text)) error {
 		with = trial()
 		o = whatif.Try(trial(), with, s.steps)
 		return ctx.Err()
@@ -145,13 +149,13 @@ func (rs *runs) tryExperiment(s experiment) {
 
 // showOutcome shows the effect of a change and offers to apply it.
 func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o whatif.Outcome) {
-	impossible := ""
+	var impossible i18n.Text
 	if o.Refused != "" {
 		impossible = "it would be rejected"
 	}
 	run := rs.run
 	real := func() {
-		switch off := rs.kind().Lacks(live.ChangePast).String(); {
+		switch off := rs.kind().Lacks(live.ChangePast); {
 		case rs.run != run: // it ended while the user was asked
 		case v.Past != nil && off != "":
 			rs.message = pane.Tell{Text: off}
@@ -170,34 +174,35 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 	}
 	if rs.sim != nil {
 		options = append(options, act("whatif.look", "g", "Go into that simulation; this one is kept", impossible, func() {
-			name := "what if, from " + pane.Clock(v.Now) + ": " + s.title
+			name := i18n.Textf("what if, from %s: %s", pane.Clock(v.Now), s.title)
 			rs.addBranch(rs.sim.Branch(with, v.App), name)
 		}))
 	}
-	rs.do(pane.Choose{Title: "What if? " + s.title, Lines: rs.outcome(v, o), Options: options})
+	rs.do(pane.Choose{Title: i18n.Textf("What if? %s", s.title), Lines: rs.outcome(v, o), Options: options})
 }
 
 // outcome describes the effects of a change in lines.
-func (rs *runs) outcome(v *live.View, o whatif.Outcome) []string {
+func (rs *runs) outcome(v *live.View, o whatif.Outcome) []i18n.Text {
 	if o.Refused != "" {
-		return []string{o.Refused}
+		return []i18n.Text{i18n.Pending(o.Refused)}
 	}
 	if len(o.Effects) == 0 {
-		return []string{"It has no effect."}
+		return []i18n.Text{"It has no effect."}
 	}
 	started := tallyOf(v).started
-	lines := []string{fmt.Sprintf("Now %d of %d are started, then %d of %d; it is over after %s.", started, len(v.Statuses), o.Started, o.Of, span(o.Lasts))}
+	summary, lasts := i18n.Text("Now %d of %d are started, then %d of %d; it is over after %s."), o.Lasts
 	if !o.Settled {
-		lines[0] = fmt.Sprintf("Now %d of %d are started, then %d of %d; it still goes on after %s.", started, len(v.Statuses), o.Started, o.Of, span(whatif.Longest))
+		summary, lasts = "Now %d of %d are started, then %d of %d; it still goes on after %s.", whatif.Longest
 	}
-	lines = append(append(lines, planline.Strings(present.Visitor(o.Visitor))...), "")
+	lines := []i18n.Text{i18n.Textf(summary, started, len(v.Statuses), o.Started, o.Of, span(lasts))}
+	lines = append(append(lines, planline.Texts(present.Visitor(o.Visitor))...), "")
 	longest := 0
 	for _, e := range o.Effects {
 		longest = max(longest, cell.Width(e.Path))
 	}
 	for _, e := range o.Effects {
 		sign := pane.LookOf(rs.look, e.To).Glyph
-		lines = append(lines, sign+" "+e.Path+strings.Repeat(" ", longest-cell.Width(e.Path)+2)+e.Text(span))
+		lines = append(lines, i18n.Textf("%s %s%s%s", sign, e.Path, strings.Repeat(" ", longest-cell.Width(e.Path)+2), e.Text(span)))
 	}
 	return lines
 }

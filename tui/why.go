@@ -1,7 +1,7 @@
 package tui
 
 import (
-	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
@@ -16,7 +16,7 @@ func (rs *runs) explain(path string) {
 		return
 	}
 	rs.ran("asked why", "why", rs.deployed(), path)
-	page := overlay.NewPage("Why is "+path+" so?", rs.why(path))
+	page := overlay.NewPage(i18n.Textf("Why is %s so?", path), rs.why(path))
 	failed := rs.failedBehind(path)
 	if failed != "" {
 		page.OnEnter(wish("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
@@ -33,23 +33,23 @@ func (rs *runs) why(path string) []overlay.Line {
 	v := rs.current()
 	s, ok := v.Status(path)
 	if !ok {
-		return []overlay.Line{{Text: path + " is not in the run."}}
+		return []overlay.Line{{Text: i18n.Textf("%s is not in the run.", path)}}
 	}
-	heading := path + " is " + explain.Word(s).String() + "."
+	heading := i18n.Textf("%s is %s.", path, explain.Word(s))
 	switch {
 	case pane.RecipeFailed(s):
-		heading = path + rs.look.Colon() + rs.look.Say(explain.Word(s).String())
+		heading = i18n.Textf("%s: %s", path, explain.Word(s))
 	case s.State == lifecycle.Problem:
-		heading = path + " has a problem."
+		heading = i18n.Textf("%s has a problem.", path)
 	}
 	lines := []overlay.Line{{Text: heading, Heading: true}}
-	for _, l := range v.Present().Why(path).Lines() {
-		if l+"." != heading {
-			lines = append(lines, overlay.Line{Text: sanitize.Plain(l)})
+	for _, l := range v.Present().Why(path).Outline() {
+		if i18n.Textf("%s.", l.Words).String() != heading.String() { // it would repeat the heading
+			lines = append(lines, overlay.Line{Text: l.Words})
 		}
 	}
 	if explain.Needs(s) != message.UpToDate && rs.offersReload(v) {
-		lines = append(lines, overlay.Line{Text: "→ " + rs.prefs.withKeyNames(rs.look.Say("Shift+F4 reloads"))})
+		lines = append(lines, overlay.Line{Text: i18n.Textf("→ %s", rs.prefs.withUserKeys("Shift+F4 reloads"))})
 	}
 	return lines
 }

@@ -3,13 +3,13 @@ package tui
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/tui/pane"
 )
 
@@ -21,13 +21,13 @@ func (tx *texts) write(w pane.Write, over bool) {
 			switch {
 			case errors.Is(err, fs.ErrExist):
 				tx.do(pane.Confirm{
-					Title: fmt.Sprintf("Replace %s?", file), Lines: []string{"Its content will be lost."},
+					Title: i18n.Textf("Replace %s?", file), Lines: []i18n.Text{"Its content will be lost."},
 					Then: func() []pane.Intent { tx.write(w, true); return nil },
 				})
 			case err != nil:
-				tx.message = pane.Tell{Text: err.Error(), Problem: true}
+				tx.message = problem(err)
 			default:
-				tx.message = pane.Tell{Text: fmt.Sprintf("wrote %s", file)}
+				tx.message = pane.Tell{Text: i18n.Textf("wrote %s", file)}
 			}
 		})
 	})
@@ -37,11 +37,11 @@ func (tx *texts) write(w pane.Write, over bool) {
 // returns the absolute path of the file.
 func store(w pane.Write, over bool) (file string, err error) {
 	if file, err = filepath.Abs(w.File); err != nil {
-		return w.File, fmt.Errorf("write %s: %w", w.File, err)
+		return w.File, i18n.Errorf("write %s: %w", w.File, err)
 	}
 	var b bytes.Buffer
 	if err := w.Data(&b); err != nil {
-		return file, fmt.Errorf("write %s: %w", file, err)
+		return file, i18n.Errorf("write %s: %w", file, err)
 	}
 	how := os.O_WRONLY | os.O_CREATE | os.O_EXCL
 	if over {
@@ -49,11 +49,11 @@ func store(w pane.Write, over bool) (file string, err error) {
 	}
 	f, err := os.OpenFile(file, how, 0o644)
 	if err != nil {
-		return file, fmt.Errorf("write: %w", err)
+		return file, i18n.Errorf("write: %w", err)
 	}
 	_, err = f.Write(b.Bytes())
 	if err = errors.Join(err, f.Close()); err != nil {
-		return file, fmt.Errorf("write: %w", err)
+		return file, i18n.Errorf("write: %w", err)
 	}
 	return file, nil
 }

@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
@@ -69,7 +70,7 @@ func sitOn(t *testing.T, on deployment.Options) *driver {
 	return p
 }
 
-func (p *driver) open(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+func (p *driver) open(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
 	o := p.on
 	o.Root, o.Source, o.Brokers, o.Durations = p.root, dir, drivers.All(), player.Durations
 	o.Platforms = clitest.Host(o.Root).Platforms
@@ -92,7 +93,7 @@ func (p *driver) open(ctx context.Context, dir string, progress func(string)) (l
 // leave ends the manager of a test that failed.
 func (p *driver) leave() {
 	if p.run != nil {
-		_ = p.run.Leave()(context.Background(), func(string) {}) // it is over already when all went well
+		_ = p.run.Leave()(context.Background(), func(i18n.Text) {}) // it is over already when all went well
 		p.run.Wait()
 	}
 }

@@ -40,6 +40,7 @@ type Entry struct {
 	To      string        // new state, of kind State; "" when the instance is gone
 	Text    string        // the reason, in words
 	Problem bool          // something failed
+	Aborted bool          // a rollout was aborted; trace files do not have it
 	// Words is Text as a value that can be translated. An entry that is added needs one of the two.
 	Words i18n.Text
 	// Run is set for the end of a command. Trace files do not have it.
@@ -63,9 +64,9 @@ type record struct {
 
 // class holds the fields that many entries have in common. It is immutable.
 type class struct {
-	kind, from, to string
-	problem        bool
-	run            Run
+	kind, from, to   string
+	problem, aborted bool
+	run              Run
 }
 
 // chunk is the number of entries in one allocation, so that a long trace grows without copying.
@@ -89,7 +90,10 @@ func (t *Trace) Add(e Entry) {
 		t.chunks = append(t.chunks, make([]record, 0, max(min(t.n, chunk), chunk/4)))
 	}
 	last := len(t.chunks) - 1
-	t.chunks[last] = append(t.chunks[last], record{e.At, e.Path, e.Words, t.shared(class{e.Kind, e.From, e.To, e.Problem, e.Run})})
+	t.chunks[last] = append(t.chunks[last], record{
+		e.At, e.Path, e.Words,
+		t.shared(class{e.Kind, e.From, e.To, e.Problem, e.Aborted, e.Run}),
+	})
 	t.n++
 }
 
@@ -122,7 +126,7 @@ func (t *Trace) At(i int) Entry {
 	r := &t.chunks[i/chunk][i%chunk]
 	return Entry{
 		Seq: i, At: r.at, Kind: r.kind, Path: r.path, From: r.from, To: r.to,
-		Text: r.words.String(), Words: r.words, Problem: r.problem, Run: r.run,
+		Text: r.words.String(), Words: r.words, Problem: r.problem, Aborted: r.aborted, Run: r.run,
 	}
 }
 

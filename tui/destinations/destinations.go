@@ -5,23 +5,23 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/tui/live"
 )
 
 // Lab is a kind of lab on this host.
 type Lab struct {
-	Name, Title string
-	Machines    api.MachineKind
+	Name     string
+	Title    i18n.Text
+	Machines api.MachineKind
 }
 
 // Environment is an environment of an application.
@@ -85,9 +85,9 @@ func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machines api.MachineKind) (api.Plan, error) {
 	p, err := client.Get(ctx, c, api.GetPlan, api.PlanQuery{Choices: api.Choices{Machines: machines}})
 	if err != nil && api.Arg(err, api.ArgUnbuilt) == "" { // the images are built when it is opened, then it has a plan
-		to.Off = err.Error()
+		to.Off = i18n.FromError(err)
 	}
-	to.Steps, to.Remarks = planline.Strings(p.Lines), len(p.Lines)-p.Doable
+	to.Steps, to.Remarks = p.Lines, len(p.Lines)-p.Doable
 	if p.Blocked() != nil {
 		to.Remarks = len(p.Lines)
 	}
@@ -96,7 +96,7 @@ func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machin
 
 // withDeployedLab returns the labs of an application that has one already. That one is always listed, and gets its plan
 // when it is opened. The others cannot be used. deployed is the zero value if its kind is not known.
-func withDeployedLab(places []live.Destination, deployed Lab, there, unknown string) []live.Destination {
+func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18n.Text) []live.Destination {
 	isDeployed := func(d live.Destination) bool { return deployed.Name == "" || d.Lab == deployed.Name }
 	if !slices.ContainsFunc(places, isDeployed) {
 		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
@@ -116,7 +116,7 @@ func withDeployedLab(places []live.Destination, deployed Lab, there, unknown str
 
 // inEnvironment checks the hosts of an environment, and returns the plan.
 func (a Application) inEnvironment(ctx context.Context, e Environment) live.Destination {
-	place := live.Destination{Lab: e.Name, Environment: e.Name, Title: e.Name}
+	place := live.Destination{Lab: e.Name, Environment: e.Name, Title: i18n.Raw(e.Name)}
 	var manager sync.WaitGroup
 	manager.Go(func() { place.Deployed, place.Unknown = a.describe(ctx, e.Name) })
 	var found api.Preflight
@@ -127,28 +127,27 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 	manager.Wait()
 	switch {
 	case e.Lost:
-		place.Title += ": deployed, but its file is gone"
-		place.Off = fmt.Sprintf("To open it, restore %s. To end it, run: %s",
+		place.Title = i18n.Textf("%s: deployed, but its file is gone", place.Title)
+		place.Off = i18n.Textf("To open it, restore %s. To end it, run: %s",
 			config.Path(config.Environments, e.Name), shellword.Join("roboconf", "down", e.Reference))
 		return place
 	case err != nil:
-		place.Off, place.Invalid = err.Error(), err
+		place.Off, place.Invalid = i18n.FromError(err), err
 		return place
 	case e.Unchecked: // the plan is computed when it is opened
-		place.Title += ", managed on " + e.Manager
+		place.Title = i18n.Textf("%s, managed on %s", place.Title, e.Manager)
 		return place
 	}
-	place.Title, place.Needs = place.Title+": "+found.Where.String(), found.Needs
+	place.Title, place.Needs = i18n.Textf("%s: %s", place.Title, found.Where), found.Needs
 	if e.Manager != "" {
-		place.Title += ", managed on " + e.Manager
+		place.Title = i18n.Textf("%s, managed on %s", place.Title, e.Manager)
 	}
 	if !place.Ready() || place.Deployed != "" || place.Unknown != "" { // the plan is computed when it is opened
 		return place
 	}
 	if p, err := addPlan(ctx, c, &place, ""); err == nil && p.Blocked() == nil {
 		if r, err := client.Get(ctx, c, api.GetRehearsal, api.RehearsalQuery{Digest: p.Digest}); err == nil {
-			place.Rehearsal, place.Faults = append(planline.Strings(present.Visitor(r.Visitor)),
-				planline.Strings(present.Rehearsal(r))...), planline.Strings(present.Faults(r))
+			place.Rehearsal, place.Faults = append(present.Visitor(r.Visitor), present.Rehearsal(r)...), present.Faults(r)
 		}
 	}
 	return place
@@ -156,7 +155,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 
 // describe describes the deployment in an environment; "" if there is none. unknown is the reason if that cannot be
 // found out.
-func (a Application) describe(ctx context.Context, environment string) (there, unknown string) {
+func (a Application) describe(ctx context.Context, environment string) (there, unknown i18n.Text) {
 	ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 	defer cancel()
 	st, err := a.Status(ctx, environment)
@@ -167,12 +166,12 @@ func (a Application) describe(ctx context.Context, environment string) (there, u
 	case err != nil && errors.Is(cmp.Or(ctx.Err(), err), context.DeadlineExceeded):
 		return "", "its manager did not answer in time"
 	case err != nil:
-		return "", err.Error()
+		return "", i18n.FromError(err)
 	case !st.Running:
 		return "its manager is not running, so the states are not known", ""
 	case st.Unknown() > 0:
 		const text = "the state of %d of %d instances is not known, machines are %s"
-		return fmt.Sprintf(text, st.Unknown(), all, st.Machines), ""
+		return i18n.Textf(text, st.Unknown(), all, st.Machines), ""
 	}
-	return fmt.Sprintf("%d of %d instances started, machines are %s", started, all, st.Machines), ""
+	return i18n.Textf("%d of %d instances started, machines are %s", started, all, st.Machines), ""
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/tui/live"
 )
 
@@ -27,7 +28,7 @@ func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
 		a := Application{Status: func(context.Context, string) (api.Status, error) { return tt.status, tt.err }}
 		there, unknown := a.describe(t.Context(), "")
 		like := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
-		if !like(there, tt.there) || !like(unknown, tt.unknown) {
+		if !like(there.String(), tt.there) || !like(unknown.String(), tt.unknown) {
 			t.Errorf("%+v: there %q, unknown %q", tt, there, unknown)
 		}
 	}
@@ -36,7 +37,10 @@ func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
 // Only the lab that is deployed says so. It is listed even if it is of a kind that Promote does not offer.
 func TestOnlyTheDeployedLabIsThere(t *testing.T) {
 	for _, deployed := range []Lab{{Name: "containers"}, {Name: "processes"}, {Name: "recipes"}} {
-		offered := []live.Destination{{Lab: "containers", Steps: []string{"+ a"}}, {Lab: "processes", Steps: []string{"+ a"}}}
+		offered := []live.Destination{
+			{Lab: "containers", Steps: []planline.Line{{Text: "+ a"}}},
+			{Lab: "processes", Steps: []planline.Line{{Text: "+ a"}}},
+		}
 		places := withDeployedLab(offered, deployed, "5 of 5", "")
 		if !slices.ContainsFunc(places, func(d live.Destination) bool { return d.Lab == deployed.Name }) {
 			t.Errorf("%s is missing in %+v", deployed.Name, places)

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/live"
@@ -10,8 +11,8 @@ import (
 type Difference struct {
 	Path       string
 	From, To   lifecycle.State
-	Came, Went bool   // exists only at the second moment; only at the first
-	Reason     string // of its second state
+	Came, Went bool      // exists only at the second moment; only at the first
+	Reason     i18n.Text // of its second state
 	// Heard are the imports that were added, Lost those that were removed.
 	Heard, Lost []live.Delivery
 }

@@ -61,7 +61,7 @@ func (t *Recording) Whole() *trace.Trace {
 	for _, l := range t.lives {
 		if l.born < 0 && l.before != lifecycle.NotDeployed {
 			state := l.before.String()
-			whole.Add(trace.Entry{Kind: trace.State, Path: l.path, From: state, To: state, Text: "as it was before"})
+			whole.Add(trace.Entry{Kind: trace.State, Path: l.path, From: state, To: state, Words: "as it was before"})
 		}
 	}
 	if whole.Len() == 0 {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -48,7 +49,7 @@ func (t *Recording) given(entry int) *given {
 
 // statuses returns the instances that existed after an entry, parents first, siblings in the order of their creation,
 // and the reason of each state by path.
-func (t *Recording) statuses(entry int) ([]manager.Status, map[string]string) {
+func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text) {
 	marks := t.marks(entry)
 	below := make([][]int32, len(t.lives)+1) // by index in lives; the roots are last
 	for l := range t.lives {
@@ -60,13 +61,13 @@ func (t *Recording) statuses(entry int) ([]manager.Status, map[string]string) {
 			below[parent] = append(below[parent], int32(l))
 		}
 	}
-	list, reasons := make([]manager.Status, 0, len(t.byPath)), make(map[string]string, len(t.byPath))
+	list, reasons := make([]manager.Status, 0, len(t.byPath)), make(map[string]i18n.Text, len(t.byPath))
 	addresses := t.addresses()
 	var add func(l int32)
 	add = func(l int32) {
 		s := t.status(&t.lives[l], marks[l], addresses)
 		if m := marks[l].moved; m >= 0 {
-			reasons[s.Path] = t.trace.At(int(m)).Text
+			reasons[s.Path] = t.trace.At(int(m)).Words
 		}
 		list = append(list, s)
 		for _, child := range below[l] {

@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/tui/live"
@@ -26,7 +27,7 @@ func (r *Run) Drifts(ctx context.Context) ([]live.Drift, error) {
 // Resolve does something about one of them.
 func (r *Run) Resolve(d live.Drift, choice string) live.Work {
 	confirmed := r.confirmed
-	return func(ctx context.Context, _ func(string)) error {
+	return func(ctx context.Context, _ func(i18n.Text)) error {
 		ctx = api.WithConfirmation(ctx, confirmed)
 		drift := api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has}
 		return client.Post(ctx, r.c, api.PostDrift, api.DriftRequest{Drift: drift, Choice: choice})

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"maps"
 	"regexp"
-	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -53,14 +53,14 @@ func (r *Run) print(line live.Line) {
 }
 
 // report notes a text about something that takes time. A percentage that grows is one entry of the timeline.
-func (r *Run) report(text string) {
+func (r *Run) report(text i18n.Text) {
 	r.mu.Lock()
 	grows := plain(text) == plain(r.progress)
 	r.progress = text
 	r.notify()
 	r.mu.Unlock()
 	if !grows {
-		r.note(trace.Entry{Kind: trace.Note, Text: plain(text)})
+		r.note(trace.Entry{Kind: trace.Note, Words: plain(text)})
 	}
 }
 
@@ -68,26 +68,37 @@ func (r *Run) report(text string) {
 var growing = regexp.MustCompile(`:? *\d+( of \d+)? *(%|MB)$`)
 
 // plain is a text without the amount at its end.
-func plain(text string) string { return growing.ReplaceAllString(text, "") }
+func plain(text i18n.Text) i18n.Text {
+	return text.Mask(func(s string) string { return growing.ReplaceAllString(s, "") })
+}
 
 // EntryOf converts an event to an entry of the timeline and of traces, which have none for some events.
 func EntryOf(e feed.Event) (trace.Entry, bool) {
-	entry := trace.Entry{Kind: trace.State, Path: e.Path, From: e.From.String(), To: e.To.String(), Text: e.Cause.String()}
+	entry, shown := entryOf(e)
+	entry.Text = entry.Words.String()
+	return entry, shown
+}
+
+func entryOf(e feed.Event) (trace.Entry, bool) {
+	entry := trace.Entry{Kind: trace.State, Path: e.Path, From: e.From.String(), To: e.To.String(), Words: e.Cause}
 	switch {
 	case e.Path == "":
-		if text, broken := strings.CutPrefix(e.Text.String(), "fault: "); broken {
-			return trace.Entry{Kind: trace.Fault, Text: text}, true
+		if text := e.Injected(); text != "" {
+			return trace.Entry{Kind: trace.Fault, Words: text}, true
 		}
 		if e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Aborted {
 			var run trace.Run
 			run.Command, run.Origin = e.Run()
-			return trace.Entry{Kind: trace.Operation, Text: e.Text.String(), Problem: e.Cause != "", Run: run}, true
+			return trace.Entry{
+				Kind: trace.Operation, Words: e.Text, Problem: e.Cause != "", Run: run,
+				Aborted: e.What == feed.Aborted,
+			}, true
 		}
-		return trace.Entry{Kind: trace.Note, Text: e.Text.String(), Problem: e.What == feed.Alarm},
-			e.What == feed.Alarm || e.What == feed.Said && e.Machine == ""
+		alarm := e.What == feed.Alarm
+		return trace.Entry{Kind: trace.Note, Words: e.Text, Problem: alarm}, alarm || e.What == feed.Said && e.Machine == ""
 	case e.What == feed.Finished:
-		return trace.Entry{Kind: trace.Operation, Path: e.Path, Text: "refused: " + e.Text.String(), Problem: true},
-			e.Outcome() == message.Rejected
+		words := i18n.Textf("refused: %s", e.Text)
+		return trace.Entry{Kind: trace.Operation, Path: e.Path, Words: words, Problem: true}, e.Outcome() == message.Rejected
 	case e.What == feed.Created:
 		entry.From = ""
 		return entry, true
@@ -97,7 +108,7 @@ func EntryOf(e feed.Event) (trace.Entry, bool) {
 	}
 	failed := isFailure(e)
 	if failed {
-		entry.Text = (&lifecycle.Failure{Operation: e.Failure.Operation, Message: e.Failure.Message}).String()
+		entry.Words = lifecycle.Failure{Operation: e.Failure.Operation}.Because(e.Failure.Reason()).Words()
 	}
 	entry.Problem = failed || e.To == lifecycle.Problem
 	return entry, e.From != e.To || failed || e.Why == message.WhyRestarting // otherwise only the imports changed
@@ -122,7 +133,7 @@ func (r *Run) learn(entries []trace.Entry) {
 			if !cloned {
 				r.reasons, cloned = maps.Clone(r.reasons), true
 			}
-			r.reasons[e.Path] = e.Text
+			r.reasons[e.Path] = i18n.Raw(e.Text)
 		}
 	}
 }
@@ -148,7 +159,7 @@ func (r *Run) follow(ctx context.Context, opened chan<- error) {
 	if ctx.Err() != nil {
 		return
 	}
-	why := "it was taken down from another terminal"
+	why := i18n.Text("it was taken down from another terminal")
 	if removed, _ := client.Get(ctx, r.c, api.GetExit, api.None{}); !removed {
 		why = "its manager ended; F5 connects again"
 		if r.status.Environment != "" {
@@ -166,13 +177,13 @@ func (r *Run) take(u api.Update) {
 	case api.HistoryUpdate:
 		r.prepend(earlierEntries(u.History, r.status.Name))
 		if u.Text != "" {
-			r.note(trace.Entry{Kind: trace.Note, Text: "earlier events cannot be read: " + u.Text.String(), Problem: true})
+			r.note(trace.Entry{Kind: trace.Note, Words: i18n.Textf("earlier events cannot be read: %s", u.Text), Problem: true})
 		}
 	case api.OutputUpdate:
 		if u.Line != nil {
 			r.print(outputLine(*u.Line))
 		} else {
-			r.note(trace.Entry{Kind: trace.Note, Text: "the output of recipes cannot be followed: " + u.Text.String(), Problem: true})
+			r.note(trace.Entry{Kind: trace.Note, Words: i18n.Textf("the output of recipes cannot be followed: %s", u.Text), Problem: true})
 		}
 	case api.AgentUpdate:
 		for _, l := range u.Agent {
@@ -184,7 +195,7 @@ func (r *Run) take(u api.Update) {
 		r.facts = u.Machines
 		r.notify()
 	case feed.Progress:
-		r.report(u.Text.String())
+		r.report(u.Text)
 	default:
 		if entry, shown := EntryOf(r.withoutKnownFailure(u.Event)); shown {
 			r.note(entry)

@@ -42,9 +42,9 @@ type Run struct {
 
 	mu       sync.Mutex
 	news     chan struct{}
-	over     string // why the run is over; "" while it is not
-	progress string // the last text about something that takes time
-	building bool   // progress is that of a build of images
+	over     i18n.Text // why the run is over; "" while it is not
+	progress i18n.Text // the last text about something that takes time
+	building bool      // progress is that of a build of images
 	entries  []trace.Entry
 	lines    []live.Line
 	facts    map[string]live.Machine
@@ -60,7 +60,7 @@ type Run struct {
 	// These belong to the event loop.
 	trace     trace.Trace
 	log       live.Log
-	reasons   map[string]string
+	reasons   map[string]i18n.Text
 	view      *live.View
 	behind    bool
 	confirmed string // see Confirm
@@ -78,23 +78,22 @@ type Deployment struct {
 	// Changes reads what the environment changes in the model; nil on this host.
 	Changes func() Change
 	// Build gets the images of the saved files, before a plan is made for them; it may be nil.
-	Build func(ctx context.Context, progress func(string)) error
+	Build func(ctx context.Context, progress func(i18n.Text)) error
 	// Push sends those images to the registry of a cluster, before their plan is applied; it may be nil.
-	Push func(ctx context.Context, progress func(string)) error
+	Push func(ctx context.Context, progress func(i18n.Text)) error
 	// ShareKeys gives the manager those of the missing secrets that are keys of sealed values; it may be nil.
 	ShareKeys func(ctx context.Context, missing []string) error
 	// Reopen opens the deployment again, with another manager.
-	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error)
+	Reopen func(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error)
 }
 
 // Open connects to the deployment of an application. It changes nothing of the application.
-func Open(ctx context.Context, in Deployment, progress func(string)) (*Run, error) {
+func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, error) {
 	r := &Run{
-		c: in.Client, in: in, began: time.Now(), reasons: map[string]string{}, news: make(chan struct{}, 1),
+		c: in.Client, in: in, began: time.Now(), reasons: map[string]i18n.Text{}, news: make(chan struct{}, 1),
 		requests: make(chan func(context.Context) error, 256), copied: make(chan struct{}, 1), failedAt: map[string]time.Time{},
 	}
-	_, err := r.c.Manage(ctx, in.Manager, func(words i18n.Text) {
-		text := words.String()
+	_, err := r.c.Manage(ctx, in.Manager, func(text i18n.Text) {
 		r.report(text)
 		if progress != nil {
 			progress(text)
@@ -178,7 +177,7 @@ func (r *Run) View() *live.View {
 }
 
 // pace returns what the user waits for while machines are created, otherwise what is special about this run.
-func (r *Run) pace(statuses []manager.Status) string {
+func (r *Run) pace(statuses []manager.Status) i18n.Text {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	creating := slices.ContainsFunc(statuses, func(s manager.Status) bool { return s.Machine && s.State == lifecycle.Deploying })
@@ -219,13 +218,13 @@ func (r *Run) Confirm(typed string) { r.confirmed = typed }
 
 // Do requests an operation.
 func (r *Run) Do(op manager.Op) {
-	r.note(trace.Entry{Kind: trace.Operation, Text: operation.Words(op)})
-	r.request(operation.Words(op), func(ctx context.Context) error { return r.c.Operate(ctx, op) })
+	r.note(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
+	r.request(operation.Text(op), func(ctx context.Context) error { return r.c.Operate(ctx, op) })
 }
 
 // Break injects a fault. It is noted when it has happened, see take.
 func (r *Run) Break(f fault.Fault) error {
-	r.request(f.Fault(), func(ctx context.Context) error {
+	r.request(fault.Words(f), func(ctx context.Context) error {
 		return client.Post(ctx, r.c, api.PostFault, api.FaultRequest{Fault: f.Fault()})
 	})
 	return nil
@@ -247,7 +246,7 @@ func (r *Run) Releases(ctx context.Context) ([]api.Release, error) {
 }
 
 // request lets do run after the earlier requests.
-func (r *Run) request(words string, do func(context.Context) error) {
+func (r *Run) request(words i18n.Text, do func(context.Context) error) {
 	confirmed := r.confirmed
 	send := func(ctx context.Context) error {
 		err := do(api.WithConfirmation(ctx, confirmed))
@@ -259,7 +258,7 @@ func (r *Run) request(words string, do func(context.Context) error) {
 	select {
 	case r.requests <- send:
 	default:
-		r.note(trace.Entry{Kind: trace.Operation, Text: words + ": refused, too much waits already", Problem: true})
+		r.note(trace.Entry{Kind: trace.Operation, Words: i18n.Textf("%s: refused, too much waits already", words), Problem: true})
 	}
 }
 
@@ -277,7 +276,7 @@ func (r *Run) operate(ctx context.Context) {
 		select {
 		case do := <-r.requests:
 			if err := do(ctx); err != nil && ctx.Err() == nil {
-				r.note(trace.Entry{Kind: trace.Operation, Text: "refused: " + err.Error(), Problem: true})
+				r.note(trace.Entry{Kind: trace.Operation, Words: i18n.Textf("refused: %s", err), Problem: true})
 			}
 		case <-ctx.Done():
 			return
@@ -288,7 +287,7 @@ func (r *Run) operate(ctx context.Context) {
 // Shell returns the program that opens a shell on a machine: roboconf shell.
 func (r *Run) Shell(path string) (*exec.Cmd, error) {
 	if status, there := r.current().App.Status(path); !there || !status.Machine || status.Gen == 0 {
-		return nil, errors.New(path + " is no machine that runs")
+		return nil, i18n.Errorf(i18n.Textf("%s is no machine that runs", path))
 	}
 	command := append(slices.Clone(r.in.Shell), path)
 	return exec.Command(command[0], command[1:]...), nil // no context: it ends when the user leaves it
@@ -297,15 +296,14 @@ func (r *Run) Shell(path string) (*exec.Cmd, error) {
 // End removes the deployment.
 func (r *Run) End() live.Work {
 	confirmed := r.confirmed
-	return func(ctx context.Context, progress func(string)) (err error) {
+	return func(ctx context.Context, progress func(i18n.Text)) (err error) {
 		var removal api.Removal
 		r.end("it was taken down", func() {
-			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{},
-				func(t i18n.Text) { progress(t.String()) })
+			removal, err = r.c.Remove(api.WithConfirmation(ctx, confirmed), api.RemovalRequest{}, progress)
 			err = errors.Join(err, r.in.Disconnect())
 		})
 		if err == nil && removal.Unclean != nil {
-			return live.Unclean(i18n.Strings(removal.Unclean))
+			return live.Unclean(removal.Unclean)
 		}
 		return err
 	}
@@ -313,14 +311,14 @@ func (r *Run) End() live.Work {
 
 // Leave disconnects from the deployment, which keeps running.
 func (r *Run) Leave() live.Work {
-	return func(context.Context, func(string)) (err error) {
+	return func(context.Context, func(i18n.Text)) (err error) {
 		r.end("it was left", func() { err = r.in.Disconnect() })
 		return err
 	}
 }
 
 // end does the last thing, once. Later callers wait for it.
-func (r *Run) end(why string, last func()) {
+func (r *Run) end(why i18n.Text, last func()) {
 	r.ending.Do(func() {
 		last()
 		r.cancel()

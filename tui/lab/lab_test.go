@@ -42,7 +42,7 @@ func TestRequestsHaveTheTypedName(t *testing.T) {
 	r.Do(manager.StopAll{})
 	_ = (<-r.requests)(t.Context())
 	q := r.View().Question
-	if q == nil || q.Name != "prod" || q.Words != "stop all" {
+	if q == nil || q.Name != "prod" || q.Words.String() != "stop all" {
 		t.Fatalf("the question is %+v", q)
 	}
 	r.Confirm("prod")

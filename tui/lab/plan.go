@@ -15,22 +15,6 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// restarts reports whether the manager is restarted for a plan. A newer program alone is no reason.
-func restarts(p api.Plan) bool { return p.Retargeted || p.Outdated && (!p.Empty || p.Settings) }
-
-// firstStep returns the line for what the manager gets; "" if the other steps say enough.
-func firstStep(p api.Plan) string {
-	switch {
-	case p.Retargeted:
-		return "~ restart the manager  the targets changed"
-	case restarts(p):
-		return "~ restart the manager  it is an older version"
-	case p.Settings && p.Empty:
-		return "~ copy the settings to the manager  the settings changed"
-	}
-	return ""
-}
-
 // Propose compares the deployment with its files, which must be saved.
 func (r *Run) Propose(*model.Application) func(context.Context) (live.Plan, error) {
 	return r.proposeSaved(api.PlanQuery{})
@@ -101,8 +85,8 @@ func (r *Run) build(ctx context.Context) error {
 		return ctx.Err()
 	}
 	defer r.setBuilding(false)
-	return r.in.Build(ctx, func(text string) {
-		r.report(strings.TrimSpace(text))
+	return r.in.Build(ctx, func(text i18n.Text) {
+		r.report(text.Mask(strings.TrimSpace))
 		r.setBuilding(true)
 	})
 }
@@ -133,23 +117,23 @@ type proposal struct {
 // planOf converts a plan for the terminal.
 func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	plan := live.Plan{
-		Steps: planline.Strings(p.Lines), Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
+		Steps: p.Lines, Doable: p.Doable, Undeploys: p.Destroys > 0, Untrusted: len(p.Untrusted) > 0, Back: q.Back,
 		Confirm: p.Confirm, Ordered: p.Phases > 0, Conflict: p.Conflict != nil, AtOnce: q.AtOnce, Own: proposal{p, q},
 	}
 	if p.Conflict != nil {
-		plan.Steps = planline.Strings(present.Conflict(*p.Conflict))
+		plan.Steps = present.Conflict(*p.Conflict)
 	}
 	if p.Blocked() != nil { // the manager would do none of the steps
 		plan.Doable = 0
 		return plan
 	}
-	if first := firstStep(p); first != "" {
-		plan.Steps, plan.Doable = slices.Concat([]string{first}, plan.Steps), p.Doable+1
+	if first, has := present.ManagerStep(p); has {
+		plan.Steps, plan.Doable = slices.Concat([]planline.Line{first}, plan.Steps), p.Doable+1
 	} else if p.Empty {
 		return live.Plan{}
 	}
-	if restarts(p) {
-		plan.Restart = func(ctx context.Context, progress func(string)) (live.Lab, error) {
+	if p.RestartsManager() {
+		plan.Restart = func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 			return r.restart(ctx, proposal{p, q}, progress)
 		}
 	}
@@ -157,7 +141,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 }
 
 // restart opens the deployment again, with the manager that a plan needs. The run was left before.
-func (r *Run) restart(ctx context.Context, p proposal, progress func(string)) (live.Lab, error) {
+func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text)) (live.Lab, error) {
 	q := r.in.Manager
 	q.Keep, q.Known, q.Back, q.Restart, q.Shown = false, p.query.Back, p.query.Back, p.query.Restart, p.Digest
 	q.AtOnce = p.query.AtOnce
@@ -170,7 +154,7 @@ func (r *Run) restart(ctx context.Context, p proposal, progress func(string)) (l
 
 // Accept applies the plan of Propose. If it would be another one now, nothing is changed.
 func (r *Run) Accept(accepted live.Plan) live.Work {
-	return func(ctx context.Context, progress func(string)) error {
+	return func(ctx context.Context, progress func(i18n.Text)) error {
 		p := accepted.Own.(proposal)
 		if err := r.shareKeys(ctx, p.Plan); err != nil {
 			return err
@@ -180,8 +164,8 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 				return err
 			}
 		}
-		if restarts(p.Plan) {
-			if err := r.c.AwaitAgents(ctx, func(t i18n.Text) { progress(t.String()) }); err != nil {
+		if p.RestartsManager() {
+			if err := r.c.AwaitAgents(ctx, progress); err != nil {
 				return err
 			}
 		}
@@ -190,8 +174,8 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		if accepted.Untrusted {
 			q.Trust = p.HostUses
 		}
-		progress("doing " + accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, live.IsStep))])
-		revision, err := r.c.Apply(ctx, q, func(t i18n.Text) { progress(t.String()) })
+		progress(i18n.Textf("doing %s", accepted.Steps[max(0, slices.IndexFunc(accepted.Steps, planline.Line.IsStep))]))
+		revision, err := r.c.Apply(ctx, q, progress)
 		if errors.Is(err, api.ErrOtherPlan) {
 			return live.ErrOtherPlan
 		}

@@ -48,11 +48,11 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 			text, _ := json.Marshal(p)
 			return take(text)
 		}}}
-		r.in.Reopen = func(_ context.Context, q api.ManagerRequest, _ func(string)) (live.Lab, error) {
+		r.in.Reopen = func(_ context.Context, q api.ManagerRequest, _ func(i18n.Text)) (live.Lab, error) {
 			return nil, approve(q.Approval)
 		}
 		plan, err := r.Propose(nil)(t.Context())
-		lines := strings.Join(plan.Steps, "\n")
+		lines := strings.Join(planline.Strings(plan.Steps), "\n")
 		if err != nil || !strings.HasPrefix(lines, tt.first) || (lines == "") != (tt.first == "") ||
 			plan.Doable != len(plan.Steps) || (plan.Restart != nil) != strings.Contains(tt.first, "restart") {
 			t.Fatalf("%+v: %+v, %v", tt, plan, err)
@@ -63,7 +63,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 		case plan.Restart != nil:
 			_, err = plan.Restart(t.Context(), nil)
 		default:
-			err = r.Accept(plan)(t.Context(), func(string) {})
+			err = r.Accept(plan)(t.Context(), func(i18n.Text) {})
 		}
 		if !errors.Is(err, live.ErrOtherPlan) {
 			t.Errorf("%+v: an outdated plan ends with %v", tt, err)
@@ -101,14 +101,14 @@ func TestConflictThenAtOnce(t *testing.T) {
 		text, _ := json.Marshal(answer)
 		return take(text)
 	}}}
-	if p, err := r.Propose(nil)(t.Context()); err != nil || !p.Conflict || p.Doable != 0 || p.Steps[0] != "no rollout" {
+	if p, err := r.Propose(nil)(t.Context()); err != nil || !p.Conflict || p.Doable != 0 || p.Steps[0].String() != "no rollout" {
 		t.Fatalf("%+v, %v", p, err)
 	}
 	p, err := r.ProposeAtOnce(nil)(t.Context())
 	if err != nil || !p.Ordered || len(p.Timeline.Phases) != 1 {
 		t.Fatalf("%+v, %v", p, err)
 	}
-	if err := r.Accept(p)(t.Context(), func(string) {}); err != nil || !applied.AtOnce || !applied.Detach {
+	if err := r.Accept(p)(t.Context(), func(i18n.Text) {}); err != nil || !applied.AtOnce || !applied.Detach {
 		t.Errorf("%+v, %v", applied, err)
 	}
 }

@@ -3,12 +3,12 @@ package live
 
 import (
 	"context"
-	"errors"
 	"os/exec"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/present"
@@ -80,7 +80,7 @@ type Versioned interface {
 
 // Question is a request that the server refused, because it wants the name of the environment.
 type Question struct {
-	Words string // of the operation or the fault
+	Words i18n.Text // of the operation or the fault
 	Name  string
 	Retry func() // requests it again, see Lab.Confirm
 }
@@ -92,21 +92,24 @@ type External struct {
 }
 
 // Work is a slow task. It reports its progress as text; nil is nothing to do.
-type Work func(ctx context.Context, progress func(string)) error
+type Work func(ctx context.Context, progress func(i18n.Text)) error
 
 // ErrOtherPlan reports that an accepted plan was refused, because the files or the deployment changed since.
-var ErrOtherPlan = errors.New("nothing was changed: the plan was out of date")
+var ErrOtherPlan = i18n.Errorf("nothing was changed: the plan was out of date")
 
 // Unclean is the error of a lab that is removed, although recipes failed or were killed. It has a line for each.
-type Unclean []string
+type Unclean []i18n.Text
 
-func (u Unclean) Error() string { return strings.Join(u, "\n") }
+func (u Unclean) Error() string { return u.Words().String() }
+
+// Words returns the lines.
+func (u Unclean) Words() i18n.Text { return i18n.Join("\n", u...) }
 
 // Plan lists the steps before they are applied.
 type Plan struct {
-	Steps     []string // in order, with the reasons
-	Rehearsal []string // what a simulation says of them; nil if there was none
-	Faults    []string // what it says of faults during them
+	Steps     []planline.Line // in order, with the reasons
+	Rehearsal []planline.Line // what a simulation says of them; nil if there was none
+	Faults    []planline.Line // what it says of faults during them
 	// Timeline has the visitor, the phases and the serving instances of that simulation.
 	Timeline api.Rehearsal
 	// Ordered reports that the steps are the phases of a rollout.
@@ -122,8 +125,8 @@ type Plan struct {
 	// Confirm is the name that the server wants for the plan; "" for none. The contexts of Restart and of the work of
 	// Accept have the answer, see api.WithConfirmation.
 	Confirm string
-	// Untrusted reports that the plan uses the user's host in ways that were not allowed before: the steps that begin
-	// with "!". Accepting the plan allows them, so the user must always be asked.
+	// Untrusted reports that the plan uses the user's host in ways that were not allowed before: see the warnings among
+	// its steps. Accepting the plan allows them, so the user must always be asked.
 	Untrusted bool
 	// Back reports that the plan returns to the last good version.
 	Back bool
@@ -131,7 +134,7 @@ type Plan struct {
 	Same bool
 	// Restart is set if the manager must be restarted before the plan is applied. The caller leaves the lab, calls
 	// Restart, and gives the plan to the lab that it returns.
-	Restart func(ctx context.Context, progress func(string)) (Lab, error)
+	Restart func(ctx context.Context, progress func(i18n.Text)) (Lab, error)
 	// Own is the plan in the representation of the run.
 	Own any
 }
@@ -139,22 +142,22 @@ type Plan struct {
 // SetRehearsal adds the result of its simulation to a plan.
 func (p *Plan) SetRehearsal(r api.Rehearsal) {
 	if p.Timeline = r; !r.Quick {
-		p.Rehearsal, p.Faults = planline.Strings(present.Rehearsal(r)), planline.Strings(present.Faults(r))
+		p.Rehearsal, p.Faults = present.Rehearsal(r), present.Faults(r)
 	}
 }
 
 // View is the state of a run at one moment. It is immutable, except for the trace and the log, which only grow:
 // entries from Len and lines from Printed on belong to a later view.
 type View struct {
-	Place    string             // kind of the run, in three letters: "SIM", "LAB"
-	Real     bool               // recipes are executed, so servers can be reached
-	Now      time.Duration      // time since the start of the run; virtual time in a simulation
-	Epoch    time.Time          // in a simulation: what the clock of the manager shows when Now is 0
-	Time     time.Time          // what the clock of the manager shows; zero if that is not known
-	Pace     string             // short status such as "x5" or "paused"; for an ended run, the reason; may be ""
-	App      *model.Application // the version that was last applied
-	Statuses []manager.Status   // parents precede their children
-	Reasons  map[string]string  // by path: why an instance is in its state
+	Place    i18n.Text            // kind of the run, in three letters: "SIM", "LAB"
+	Real     bool                 // recipes are executed, so servers can be reached
+	Now      time.Duration        // time since the start of the run; virtual time in a simulation
+	Epoch    time.Time            // in a simulation: what the clock of the manager shows when Now is 0
+	Time     time.Time            // what the clock of the manager shows; zero if that is not known
+	Pace     i18n.Text            // short status such as "x5" or "paused"; for an ended run, the reason; may be ""
+	App      *model.Application   // the version that was last applied
+	Statuses []manager.Status     // parents precede their children
+	Reasons  map[string]i18n.Text // by path: why an instance is in its state
 	Trace    *trace.Trace
 	Len      int
 	Log      *Log // nil if no recipes are executed

@@ -16,7 +16,7 @@ type Destination struct {
 	Title       i18n.Text
 	Needs       []api.Requirement
 	Steps       []planline.Line // in order, with the reasons; empty if everything is up to date
-	Remarks     int             // how many lines of Steps are no steps, such as those marked "!"
+	Remarks     int             // how many lines of Steps are no steps, such as warnings
 	Rehearsal   []planline.Line // what a simulation says of the steps
 	Faults      []planline.Line // what it says of faults during them
 	Deployed    i18n.Text       // description of an existing deployment; "" for none

@@ -1,7 +1,6 @@
 package pane
 
 import (
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -39,7 +38,7 @@ func LookOf(t *theme.Theme, s lifecycle.State) Look {
 // LookAt returns the look of an instance. If its machine is unreachable, the last known state is not shown.
 func LookAt(t *theme.Theme, s manager.Status) Look {
 	look, g := LookOf(t, s.State), t.Glyphs()
-	look.Word = t.Say(i18n.Pending(explain.Word(s)))
+	look.Word = t.Say(explain.Word(s))
 	switch started := s.State == lifecycle.DeployedStarted; {
 	case s.Unknown:
 		look.Glyph, look.Role = g.Unsure, theme.StateUnresolved

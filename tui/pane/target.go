@@ -30,11 +30,11 @@ func (t Target) Actions(id string) []Action {
 	}
 	return []Action{
 		wish("why", "w", "Explain its state", "", Explain{Path: t.Path}),
-		wish("start", "s", "Start", i18n.Pending(explain.NotStartable(s.State)), request(lifecycle.DeployedStarted)),
-		wish("stop", "t", "Stop", i18n.Pending(explain.NotStoppable(s.State, s.Machine)), request(lifecycle.DeployedStopped)),
+		wish("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
+		wish("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
 		wish("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
-		wish("undeploy", "u", "Undeploy", i18n.Pending(explain.NotDeployed(s.State)), undeploy),
-		wish("restart", "S", "Restart", i18n.Pending(explain.NotStoppable(s.State, s.Machine)),
+		wish("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
+		wish("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
 			Operate{Op: manager.Restart{Path: t.Path}}),
 		wish("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
 		wish("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),

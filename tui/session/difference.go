@@ -2,7 +2,6 @@ package session
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -144,7 +143,7 @@ func (s *Session) Applied() (steps int, over bool, err error) {
 	}
 	s.doing.told = true
 	if r := s.world.Rollout(); r.State != manager.RolloutDone && !r.Settling() {
-		err = errors.New(manager.RolloutChanged{Rollout: r}.Words().String())
+		err = i18n.Errorf(r.Headline())
 	}
 	return s.doing.steps, true, cmp.Or(s.doing.err, err)
 }

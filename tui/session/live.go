@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/present"
-	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -46,11 +46,11 @@ func (s *Session) ProposeAtOnce(want *model.Application) func(context.Context) (
 func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, error) {
 	d := s.plan(want)
 	p := live.Plan{
-		Steps: planline.Strings(d.Lines()), Doable: shownSteps(d), Undeploys: d.Destroys() > 0, Own: proposal{want.App, d},
+		Steps: d.Lines(), Doable: shownSteps(d), Undeploys: d.Destroys() > 0, Own: proposal{want.App, d},
 		Ordered: len(d.Phases) > 0, Conflict: d.Conflict != nil, AtOnce: want.AtOnce,
 	}
 	if p.Ordered {
-		p.Steps = append(p.Steps, planline.Strings(d.Notes())...)
+		p.Steps = append(p.Steps, d.Notes()...)
 	}
 	return func(context.Context) (live.Plan, error) { return p, nil }
 }
@@ -71,12 +71,12 @@ func (s *Session) Rehearse(fresh func() World, p *live.Plan) live.Work {
 	scene := rehearsal.Scene{
 		Fresh: func() rehearsal.World { return again().(rehearsal.World) }, Plan: own.plan, Old: s.app, New: own.want,
 	}
-	return func(ctx context.Context, _ func(string)) error {
+	return func(ctx context.Context, _ func(i18n.Text)) error {
 		limited, cancel := context.WithTimeout(ctx, faultTime)
 		defer cancel()
 		scene.Enough = func() bool { return limited.Err() != nil }
 		if c := rehearsal.Refusal(scene); c != nil {
-			*p = live.Plan{Steps: planline.Strings(present.Conflict(*c)), Conflict: true, AtOnce: p.AtOnce}
+			*p = live.Plan{Steps: present.Conflict(*c), Conflict: true, AtOnce: p.AtOnce}
 		} else {
 			p.SetRehearsal(rehearsal.Rehearse(scene))
 		}
@@ -98,7 +98,7 @@ func (s *Session) End() live.Work { return nil }
 func waits(s manager.Status) bool { return explain.Pending(s) || len(s.Draining) > 0 }
 
 // pace describes the speed of virtual time.
-func (s *Session) pace() string {
+func (s *Session) pace() i18n.Text {
 	switch {
 	case s.paused:
 		return "paused"
@@ -107,7 +107,7 @@ func (s *Session) pace() string {
 	case s.rest:
 		return "at rest"
 	case s.speed == 0:
-		return "xmax"
+		return i18n.Raw("xmax")
 	}
-	return "x" + s.speed.String()[:len(s.speed.String())-1]
+	return i18n.Raw("x" + s.speed.String()[:len(s.speed.String())-1])
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -85,7 +86,7 @@ type Session struct {
 	returned   int                        // ID of the last rollout whose abort was handled
 
 	read    int // number of entries of the trace already read
-	reasons map[string]string
+	reasons map[string]i18n.Text
 	view    *live.View
 }
 
@@ -105,9 +106,9 @@ func Refusal(problems []diag.Problem) error {
 	case 0:
 		return nil
 	case 1:
-		return fmt.Errorf("fix this first: %s", brief(first))
+		return i18n.Errorf("fix this first: %s", brief(first))
 	}
-	return fmt.Errorf("fix %d problems first: %s", severe, brief(first))
+	return i18n.Errorf("fix %d problems first: %s", severe, brief(first))
 }
 
 func brief(p diag.Problem) string {
@@ -121,7 +122,7 @@ func brief(p diag.Problem) string {
 func New(world World, app *model.Application, speed Speed) *Session {
 	return &Session{
 		world: world, app: app, files: app.Instances, speed: speed, descriptor: app.Descriptor,
-		reasons: map[string]string{}, former: map[int]*model.Application{},
+		reasons: map[string]i18n.Text{}, former: map[int]*model.Application{},
 	}
 }
 
@@ -237,6 +238,6 @@ func (s *Session) learn() {
 		if !fresh {
 			s.reasons, fresh = maps.Clone(s.reasons), true
 		}
-		s.reasons[e.Path] = e.Text
+		s.reasons[e.Path] = e.Words
 	}
 }

@@ -129,7 +129,7 @@ func TestPauseHoldsTime(t *testing.T) {
 	s, w := begin(5)
 	s.Advance(time.Second)
 	s.Pause(true)
-	if !s.Paused() || s.Awake() || s.View().Pace != "paused" {
+	if !s.Paused() || s.Awake() || s.View().Pace.String() != "paused" {
 		t.Error("a paused run is awake")
 	}
 	s.Advance(time.Hour)
@@ -153,7 +153,7 @@ func TestRest(t *testing.T) {
 	s, w := begin(5)
 	w.quiet = true
 	s.Advance(time.Second)
-	if s.Awake() || s.View().Pace != "at rest" {
+	if s.Awake() || s.View().Pace.String() != "at rest" {
 		t.Fatal("a quiet world does not come to rest")
 	}
 	n := len(w.runs)
@@ -206,7 +206,7 @@ func TestViewsAreValues(t *testing.T) {
 	w.trace.Add(trace.Entry{Kind: trace.Operation, Text: "deploy all"})
 	w.statuses = []manager.Status{{Path: "/a", State: lifecycle.DeployedStarted}}
 	second := s.View()
-	if first == second || first.Reasons["/a"] != "on request" || second.Reasons["/a"] != "start succeeded" {
+	if first == second || first.Reasons["/a"].String() != "on request" || second.Reasons["/a"].String() != "start succeeded" {
 		t.Errorf("reasons: %v, then %v", first.Reasons, second.Reasons)
 	}
 	if first.Len != 1 || second.Len != 4 || second.Now != 5*time.Second || first.Now != 0 {
@@ -490,7 +490,7 @@ func TestWhatCannotBeChangedIsNotDoable(t *testing.T) {
 	s.Do(manager.DeployAndStart{})
 	rest(t, s)
 	p, err := s.Propose(now)(t.Context())
-	if err != nil || p.Doable != 0 || len(p.Steps) != 1 || !strings.Contains(p.Steps[0], "undeploy it first") {
+	if err != nil || p.Doable != 0 || len(p.Steps) != 1 || !strings.Contains(p.Steps[0].String(), "undeploy it first") {
 		t.Errorf("%+v, %v", p, err)
 	}
 }

@@ -20,7 +20,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		p.gone([]string{c.File})
 		return nil
 	case t.readOnly != "":
-		if t.readOnly == i18n.Pending(p.snap.Packaged(c.File)) { // it was upgraded
+		if t.readOnly == p.snap.Packaged(c.File) { // it was upgraded
 			t.buf.Become(c.Text)
 		}
 		return nil

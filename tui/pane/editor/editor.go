@@ -224,7 +224,7 @@ func (p *Pane) behave(m pane.Manner) {
 func (p *Pane) show(msg pane.Show) []pane.Intent {
 	i := p.index(msg.File)
 	if i < 0 {
-		readOnly := pane.First(msg.ReadOnly, i18n.Pending(p.snap.Packaged(msg.File)))
+		readOnly := pane.First(msg.ReadOnly, p.snap.Packaged(msg.File))
 		t := p.closed[msg.File]
 		delete(p.closed, msg.File)
 		if t == nil || t.readOnly != readOnly {

@@ -41,7 +41,7 @@ func (p *Pane) fact(name, text i18n.Text, r theme.Role) {
 func (p *Pane) running(s manager.Status) {
 	p.title(s.Component)
 	look := pane.LookAt(theme.Plain(), s)
-	p.facts = append(p.facts, fact{label: "state", value: i18n.Pending(explain.Word(s)), role: look.Role, state: true})
+	p.facts = append(p.facts, fact{label: "state", value: explain.Word(s), role: look.Role, state: true})
 	p.broken(p.view.MachineOf(p.path))
 	p.rollout(s)
 	why := p.view.Present().Why(p.path)
@@ -118,7 +118,7 @@ func (p *Pane) machine(s manager.Status) {
 	}
 	m := p.view.Machines[path]
 	for _, f := range [][2]i18n.Text{
-		{"public", i18n.Raw(m.PublicAddress)}, {"runs as", i18n.Pending(m.Kind)}, {"image", i18n.Raw(m.Image)}, {"memory", size(m.Memory)},
+		{"public", i18n.Raw(m.PublicAddress)}, {"runs as", m.Kind}, {"image", i18n.Raw(m.Image)}, {"memory", size(m.Memory)},
 	} {
 		if f[1] != "" {
 			p.fact(f[0], f[1], theme.Text)

@@ -180,7 +180,7 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api
 		}
 		y = paragraph(g, t, x, y, i18n.Textf("%s: %s", n.Name, cmp.Or(n.Problem, n.Found)), theme.Text)
 		if n.Failed() {
-			y = paragraph(g, t, x, y, i18n.Pending(n.Fix), theme.Link)
+			y = paragraph(g, t, x, y, n.Fix, theme.Link)
 		}
 	}
 	return y

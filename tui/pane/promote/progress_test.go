@@ -66,8 +66,8 @@ func TestEffectsComeFirst(t *testing.T) {
 		{What: "address", Count: 1, Unknown: true},
 	}}
 	step := planline.Line{Kind: planline.Step, Text: i18n.Join("  ", "3", i18n.Textf("after %s and %d", "1", 2), "change graph", "new")}
-	steps := append([]planline.Line{planline.Notef(i18n.Pending(bill.Until(time.Hour))), step},
-		planline.Notes(i18n.PendingAll(bill.Details()))...)
+	steps := append([]planline.Line{planline.Notef(bill.Until(time.Hour)), step},
+		planline.Notes(bill.Details())...)
 	p := New()
 	at := live.Destination{Steps: steps, Rehearsal: present.Rehearsal(r), Faults: present.Faults(r)}
 	p.Update(Opened{Planned: true, Destination: at})

@@ -393,7 +393,7 @@ func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role
 	if format, ok := recipeEvents[e.To]; ok && e.Kind == trace.Recipe {
 		return sign, t.Say(format, e.From), role
 	}
-	return sign, t.Say(pane.First(kindNames[e.Kind], i18n.Raw(e.Kind))), role
+	return sign, t.Say(KindName(e.Kind)), role
 }
 
 var (
@@ -404,3 +404,6 @@ var (
 		trace.Message: "message", trace.Operation: "operation", trace.Fault: "fault", trace.Machine: "machine", trace.Note: "note",
 	}
 )
+
+// KindName returns the name of a kind of entries.
+func KindName(kind string) i18n.Text { return pane.First(kindNames[kind], i18n.Raw(kind)) }

@@ -334,5 +334,5 @@ func (p *Pane) word(id string) i18n.Text {
 	if !ok {
 		return ""
 	}
-	return i18n.Pending(explain.Word(s))
+	return explain.Word(s)
 }

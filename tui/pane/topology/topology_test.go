@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/diagram"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
@@ -109,7 +110,7 @@ func run(app *model.Application) *live.View {
 		"/app1": lifecycle.DeployedStarted, "/app1/tomcat": lifecycle.Starting, "/app1/tomcat/guestbook": lifecycle.WaitingForAncestor,
 		"/app2": lifecycle.Deploying, "/back": lifecycle.DeployedStarted, "/back/mysql": lifecycle.DeployedStarted,
 	}
-	v := &live.View{App: app, Reasons: map[string]string{"/front/haproxy": "waits for Tomcat"}}
+	v := &live.View{App: app, Reasons: map[string]i18n.Text{"/front/haproxy": "waits for Tomcat"}}
 	for path, i := range model.Walk(app.Instances) {
 		c := app.Graph.Component(i.Component)
 		v.Statuses = append(v.Statuses, manager.Status{Path: path, Component: i.Component, Machine: app.Graph.IsMachine(c), State: states[path]})

@@ -309,7 +309,7 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 			return tui.InitPlan{LacksStart: unknown}, err
 		}
 		return tui.InitPlan{
-			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: p.Report(),
+			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: i18n.PendingAll(p.Report()),
 			Apply: func() error { return CreationError(s, p.Model, p.Apply(ctx)) },
 		}, nil
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach/reachtest"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 )
 
@@ -22,7 +23,7 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 	file := filepath.Join(dir, ".roboconf", "environments", "gone.properties")
 	clitest.Write(t, file, "target = here\n")
 	run, err := (&labs{host: reachtest.Host(), attached: true}).environment("gone").Open(t.Context(), dir,
-		func(string) {})
+		func(i18n.Text) {})
 	if err == nil {
 		err = os.Remove(file)
 	}
@@ -30,12 +31,12 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := preflight(t.Context(), reachtest.Host(), dir)
-	if err := errors.Join(err, run.End()(t.Context(), func(string) {})); err != nil {
+	if err := errors.Join(err, run.End()(t.Context(), func(i18n.Text) {})); err != nil {
 		t.Fatal(err)
 	}
 	last := out.Destinations[len(out.Destinations)-1]
-	if last.Environment != "gone" || last.Deployed == "" || !strings.Contains(last.Off, "environments/gone.properties") ||
-		!strings.Contains(last.Off, "roboconf down ") {
+	if last.Environment != "gone" || last.Deployed == "" || !strings.Contains(last.Off.String(), "environments/gone.properties") ||
+		!strings.Contains(last.Off.String(), "roboconf down ") {
 		t.Errorf("the last destination is %+v", last)
 	}
 }

@@ -55,7 +55,7 @@ func (l *labs) offer() []tui.Lab {
 			flags = append(flags, "--recipes", k.Recipes)
 		}
 		open := l.opener(k.Machines, k.Recipes)
-		all = append(all, tui.Lab{Name: k.Name, Key: k.Key, Title: k.Title, Open: open, Flags: flags})
+		all = append(all, tui.Lab{Name: k.Name, Key: k.Key, Title: i18n.Pending(k.Title), Open: open, Flags: flags})
 	}
 	for i := range all {
 		if l.domain != "" {
@@ -67,9 +67,9 @@ func (l *labs) offer() []tui.Lab {
 
 // environment returns the lab on the hosts of an environment.
 func (l *labs) environment(name string) tui.Lab {
-	e := tui.Lab{Name: name, Title: name, Environment: name, DriftEvery: time.Minute}
+	e := tui.Lab{Name: name, Title: i18n.Raw(name), Environment: name, DriftEvery: time.Minute}
 	e.File = config.Path(config.Environments, name)
-	e.Open = func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+	e.Open = func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
 		return l.connect(ctx, deployment.In(dir, name), api.ManagerRequest{Keep: true}, progress)
 	}
 	return e
@@ -77,15 +77,15 @@ func (l *labs) environment(name string) tui.Lab {
 
 func (l *labs) opener(
 	machines platform.Kind, recipes string,
-) func(context.Context, string, func(string)) (live.Lab, error) {
-	return func(ctx context.Context, dir string, progress func(string)) (live.Lab, error) {
+) func(context.Context, string, func(i18n.Text)) (live.Lab, error) {
+	return func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
 		choices := api.Choices{Domain: l.domain, Machines: machines, Recipes: recipes}
 		return l.connect(ctx, dir, api.ManagerRequest{Choices: choices}, progress)
 	}
 }
 
 // connect opens the deployment of an application, and keeps it until the terminal ends.
-func (l *labs) connect(ctx context.Context, reference string, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
+func (l *labs) connect(ctx context.Context, reference string, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, i18n.Errorf("find the program for shells: %w", err)
@@ -94,7 +94,7 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	defer opened()
 	far := remote.Options{Quiet: true, Progress: func(text i18n.Text) {
 		if progress != nil && opening.Err() == nil { // later, the terminal shows what the gateway reports
-			progress(text.String())
+			progress(i18n.Pending(text))
 		}
 	}}
 	here := func(g *server.Gateway) { g.Waiting, g.Folder, q.Attached = l.standby.Take(), true, l.attached }
@@ -109,23 +109,25 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Changes = changesIn(dir, name)
 	}
-	in.Build = func(ctx context.Context, progress func(string)) error {
+	in.Build = func(ctx context.Context, progress func(i18n.Text)) error {
 		if reason := scaffold.Outdated(ctx, d.Source, os.LookupEnv); reason != "" {
 			return i18n.Errorf("%s; ^K I updates the model", reason)
 		}
 		if reason := edit.Outdated(ctx, d.Source); reason != "" {
 			return i18n.Errorf("%s", reason)
 		}
-		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices, Progress: progress}.RunSaved(ctx)
+		report := func(text string) { progress(i18n.Pending(text)) }
+		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices, Progress: report}.RunSaved(ctx)
 	}
-	in.Push = func(ctx context.Context, progress func(string)) error {
-		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Progress: progress}.Push(ctx)
+	in.Push = func(ctx context.Context, progress func(i18n.Text)) error {
+		report := func(text string) { progress(i18n.Pending(text)) }
+		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Progress: report}.Push(ctx)
 	}
 	in.ShareKeys = func(ctx context.Context, missing []string) error {
 		_, err := imaging.ShareSealingKeys(ctx, d.Client, missing)
 		return err
 	}
-	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(string)) (live.Lab, error) {
+	in.Reopen = func(ctx context.Context, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error) {
 		return l.connect(ctx, reference, q, progress)
 	}
 	run, err := lab.Open(ctx, in, progress)
@@ -202,7 +204,7 @@ func (l *labs) leave(ctx context.Context) error {
 	defer l.mu.Unlock()
 	var err error
 	for _, run := range l.open {
-		err = errors.Join(err, run.Leave()(ctx, func(string) {}))
+		err = errors.Join(err, run.Leave()(ctx, func(i18n.Text) {}))
 		run.Wait()
 	}
 	return err

@@ -8,7 +8,9 @@ import (
 	"testing"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach/reachtest"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/samples"
 )
 
@@ -21,14 +23,16 @@ func TestOutlook(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := out.Destinations[len(out.Destinations)-1]
-	if last.Lab != "processes" || !last.Ready() || !slices.ContainsFunc(last.Steps, func(s string) bool { return strings.HasPrefix(s, "+ create machine /") }) {
+	if last.Lab != "processes" || !last.Ready() ||
+		!slices.ContainsFunc(planline.Strings(last.Steps),
+			func(s string) bool { return strings.HasPrefix(s, "+ create machine /") }) {
 		t.Errorf("processes of this host: %+v", last)
 	}
 	for _, l := range (&labs{host: reachtest.Host(), attached: true}).offer() {
 		if l.Name != last.Lab {
 			continue
 		}
-		run, err := l.Open(t.Context(), reachtest.Hello, func(string) {})
+		run, err := l.Open(t.Context(), reachtest.Hello, func(i18n.Text) {})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -39,7 +43,7 @@ func TestOutlook(t *testing.T) {
 		if steps := len(last.Steps) - last.Remarks; steps != plan.Doable {
 			t.Errorf("the lab counts %d steps; foreseen were %d", plan.Doable, steps)
 		}
-		if err := run.End()(t.Context(), func(string) {}); err != nil {
+		if err := run.End()(t.Context(), func(i18n.Text) {}); err != nil {
 			t.Error(err)
 		}
 	}
@@ -76,7 +80,7 @@ func TestEnvironmentsInPreflight(t *testing.T) {
 	if away := places[0]; away.Environment != "away" || away.Ready() || len(away.Steps) > 0 || len(away.Needs) != 1 || away.Needs[0].Problem == "" {
 		t.Errorf("hosts that do not answer: %+v", away)
 	}
-	if wrong := places[1]; wrong.Environment != "wrong" || !strings.Contains(wrong.Off, "there are away") {
+	if wrong := places[1]; wrong.Environment != "wrong" || !strings.Contains(wrong.Off.String(), "there are away") {
 		t.Errorf("a target that is missing: %+v", wrong)
 	}
 }

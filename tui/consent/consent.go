@@ -1,0 +1,180 @@
+// Package consent decides what a user must have seen or allowed before the terminal changes a run.
+//
+// A plan is asked for (Request), reviewed (Review), perhaps shown (Dialog), and approved (Approval). Invariants:
+//
+//   - The terminal applies a plan only through an Approval, which holds exactly the reviewed plan.
+//   - An Approval comes from the answer to a Dialog that has all lines of the plan, or from an earlier agreement: the
+//     user accepted the same lines, chose an empty lab, uses live reload, or changes a simulation without a rollout.
+//   - No earlier agreement covers a plan that undeploys something or uses the host in a new way.
+//   - A plan with a conflict or without a doable step is never approved.
+//   - A Review gives at most one Approval. The plan that replaces an outdated one inherits no agreement.
+package consent
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+// Request is how a plan was asked for. The zero value agrees to nothing.
+type Request struct {
+	Seen        []planline.Line // the lines that the user accepted in Promote
+	Chosen      bool            // the user has just chosen a lab, which accepts its first start
+	Unrequested bool            // the user did not ask for the plan, so the default answer is no
+	AtOnce      bool            // it is a full update
+	Back        bool            // it returns to the last good version
+	Saved       []string        // the files that were saved for it without a question
+
+	replaces i18n.Text // what became of the outdated plan before it; "" if there was none
+}
+
+// Place is the run that a plan is for.
+type Place struct {
+	Name        i18n.Text
+	Kind        live.Kind
+	Environment bool
+	Empty       bool // nothing is deployed
+}
+
+// Review follows one plan from its computation to its approval.
+type Review struct {
+	request Request
+	plan    live.Plan
+	place   Place
+	state   state
+}
+
+type state int
+
+const (
+	computed state = iota
+	shown
+	approved
+)
+
+// NewReview begins the review of the plan that answers a request.
+func NewReview(q Request, p live.Plan, at Place) *Review {
+	return &Review{request: q, plan: p, place: at}
+}
+
+// Agreed approves the plan if an earlier agreement covers it. Otherwise it returns nil, and the user must be asked.
+func (r *Review) Agreed() *Approval {
+	if r.state != computed || r.request.Back || !harmless(r.plan) {
+		return nil
+	}
+	if r.place.Kind == live.Simulation && !r.plan.Ordered || r.isSeen() || r.isFirstStart() {
+		return r.approve("")
+	}
+	return nil
+}
+
+// Confirm approves the plan after a yes to its Dialog; typed is the name that the user entered. It returns nil if the
+// plan was not shown, cannot be applied, or needs another name.
+func (r *Review) Confirm(typed string) *Approval {
+	if r.state != shown || !doable(r.plan) || typed != r.plan.Confirm {
+		return nil
+	}
+	return r.approve(typed)
+}
+
+func (r *Review) approve(typed string) *Approval {
+	r.state = approved
+	return &Approval{plan: r.plan, typed: typed}
+}
+
+func doable(p live.Plan) bool { return p.Doable > 0 && !p.Conflict }
+
+// harmless reports whether an earlier agreement can cover a plan.
+func harmless(p live.Plan) bool { return doable(p) && !p.Untrusted && !p.Undeploys }
+
+// isFirstStart reports whether the plan deploys to an empty lab that the user has chosen, without warning or refusal.
+func (r *Review) isFirstStart() bool {
+	return r.request.Chosen && r.place.Empty && !planline.Has(r.plan.Steps, planline.Warning, planline.Refusal)
+}
+
+var clockTime = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d`)
+
+// isSeen reports whether the plan has the lines that the user accepted. The expiry of an environment counts from its
+// first push, so that time moves while the user reads the first plan.
+func (r *Review) isSeen() bool {
+	content := func(l planline.Line) string {
+		if r.place.Empty && l.Topic == planline.Expiry {
+			l.Text = l.Text.MapRaw(func(argument string) string { return clockTime.ReplaceAllString(argument, "") })
+		}
+		return l.String()
+	}
+	same := func(a, b planline.Line) bool { return content(a) == content(b) }
+	return len(r.request.Seen) > 0 && slices.EqualFunc(r.request.Seen, r.plan.Steps, same)
+}
+
+// Approval is a plan that may be applied.
+type Approval struct {
+	plan  live.Plan
+	typed string // the name of the environment; it goes to the server only with this plan
+}
+
+// Plan returns the approved plan.
+func (a *Approval) Plan() live.Plan { return a.plan }
+
+// Acceptor is the part of live.Run that applies plans.
+type Acceptor interface{ Accept(live.Plan) live.Work }
+
+// Apply gives the plan to a run, and returns the remaining work.
+func (a *Approval) Apply(run Acceptor) live.Work {
+	work := run.Accept(a.plan)
+	if work == nil {
+		return nil
+	}
+	return func(ctx context.Context, progress func(i18n.Text)) error {
+		return work(api.WithConfirmation(ctx, a.typed), progress)
+	}
+}
+
+// Restart restarts the manager for a plan that needs it, see live.Plan.
+func (a *Approval) Restart(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
+	return a.plan.Restart(api.WithConfirmation(ctx, a.typed), progress)
+}
+
+// Outdated returns the request for a new plan, after the run has refused this one as out of date.
+func (a *Approval) Outdated(restarted bool) Request {
+	q := Request{Unrequested: true, AtOnce: a.plan.AtOnce, Back: a.plan.Back}
+	q.replaces = "Nothing was changed: the plan was out of date. This is the new one."
+	if restarted {
+		q.replaces = "Only the manager was restarted: the plan was out of date. This is the new one."
+	}
+	return q
+}
+
+// Reloader is the part of live.Lab that live reload needs.
+type Reloader interface {
+	Acceptor
+	ProposeReload(context.Context) (live.Plan, error)
+}
+
+// reloadTries is how often a reload is planned while the lab changes between the plan and its execution.
+const reloadTries = 3
+
+// Reload plans a live reload, and applies it unless it needs a Review. Without force, the plan is empty if the lab has
+// the saved files. It may take long.
+func Reload(ctx context.Context, lab Reloader, force bool, progress func(i18n.Text)) (p live.Plan, applied bool, err error) {
+	for range reloadTries {
+		p, err = lab.ProposeReload(ctx)
+		if p.Same && !force {
+			return live.Plan{}, false, err
+		}
+		if err != nil || !harmless(p) || p.Restart != nil {
+			return p, false, err
+		}
+		err = (&Approval{plan: p}).Apply(lab)(ctx, progress)
+		if !errors.Is(err, live.ErrOtherPlan) {
+			break
+		}
+	}
+	return p, true, err
+}

@@ -1,0 +1,70 @@
+package consent
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+// Dialog is what the user reads of a plan.
+type Dialog struct {
+	Title i18n.Text
+	Lines []planline.Line
+	Asks  bool   // the plan can be confirmed
+	Yes   bool   // the default answer
+	Name  string // what the user must type; "" if a yes is enough
+}
+
+// Show returns the dialog of the plan, which can be confirmed from now on. serving is the table of the instances that
+// serve during a rollout.
+func (r *Review) Show(serving []i18n.Text) Dialog {
+	r.state = max(r.state, shown)
+	return Dialog{
+		Title: r.title(), Lines: r.lines(serving), Asks: doable(r.plan), Name: r.plan.Confirm,
+		Yes: harmless(r.plan) && !r.request.Unrequested && !r.place.Environment,
+	}
+}
+
+func (r *Review) title() i18n.Text {
+	p := r.plan
+	switch {
+	case p.Conflict:
+		return "Conflict: nothing was changed"
+	case p.Doable == 0 && planline.Has(p.Steps, planline.Refusal):
+		return "This plan is refused: no step is done"
+	case p.Doable == 0:
+		return "This cannot be changed while it runs"
+	case r.place.Kind == live.Simulation:
+		return "Apply the difference to the run?"
+	case p.Untrusted:
+		return "It uses this host: see the lines marked !. Trust it, and do this?"
+	case p.Back:
+		return i18n.Textf("Return %s to its last good version?", r.place.Name)
+	}
+	return i18n.Textf("Do this in %s? %s", r.place.Name, i18n.Plural(p.Doable, "%d step", "%d steps"))
+}
+
+func (r *Review) lines(serving []i18n.Text) []planline.Line {
+	var notes []i18n.Text
+	if r.request.replaces != "" {
+		notes = append(notes, r.request.replaces, "")
+	}
+	if saved := r.request.Saved; len(saved) > 0 {
+		notes = append(notes, i18n.Textf("Saved, even if you cancel: %s", strings.Join(saved, ", ")), "")
+	}
+	p := r.plan
+	head := append(planline.Notes(notes), present.Visitor(p.Timeline.Visitor)...)
+	if !p.Ordered {
+		return slices.Concat(head, p.Rehearsal, p.Steps)
+	}
+	n := 0 // warnings come first, so they need no scrolling
+	for n < len(p.Rehearsal) && p.Rehearsal[n].Kind == planline.Warning {
+		n++
+	}
+	table := append(planline.Notes(serving), planline.Notef(""))
+	return slices.Concat(head, p.Rehearsal[:n], p.Steps, table, p.Rehearsal[n:])
+}
