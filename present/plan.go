@@ -73,7 +73,7 @@ func ManagerStep(p api.Plan) (planline.Line, bool) {
 func Conflict(c api.Conflict) []planline.Line {
 	lines := []i18n.Text{c.Headline}
 	if len(c.Reasons) > 0 {
-		lines[0] = i18n.Textf("%s:", c.Headline)
+		lines[0] = i18n.Textf("[[heading]]%s:", c.Headline)
 	}
 	for _, reason := range c.Reasons {
 		lines = append(lines, i18n.Textf("  %s", reason))

@@ -37,7 +37,8 @@ type Caller struct {
 	Protected bool
 	// Timeout is how long a manager may not react to a gateway, such as 30s; 5s by default. It limits no response.
 	Timeout time.Duration
-	// Texts is true if the client translates. Objects of the response then have the member "texts".
+	// Texts is true if the client translates. Each value of the response may then have the member "texts", with the
+	// formats and the arguments of its sentences.
 	Texts bool
 }
 

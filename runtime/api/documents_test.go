@@ -85,7 +85,26 @@ func document(s *schemas) *openapi3.T {
 			doc.Components.Schemas[name] = s.inDocument(schema)
 		}
 	}
+	describeTexts(s, doc.Components.Schemas)
 	return doc
+}
+
+// describeTexts adds the schemas of the member that i18n.Marshal writes.
+func describeTexts(s *schemas, all openapi3.Schemas) {
+	text, fields := &jsonschema.Schema{Ref: "#/$defs/Text"}, jsonschema.NewProperties()
+	fields.Set("format", &jsonschema.Schema{Type: "string", Description: "An English format, whose verbs stand for `args`."})
+	fields.Set("raw", &jsonschema.Schema{Type: "string", Description: "A name, a number or output. It is not translated."})
+	fields.Set("join", text)
+	fields.Set("args", &jsonschema.Schema{Type: "array", Items: text})
+	all["Text"] = s.inDocument(&jsonschema.Schema{
+		Type: "object", Properties: fields,
+		Description: "A sentence for users. It has one of `format`, `raw` and `join`, which is the separator of `args`.",
+	})
+	all["Texts"] = s.inDocument(&jsonschema.Schema{
+		Type: "object", AdditionalProperties: text,
+		Description: "The member `texts` of a value, after a request with `" + HeaderTexts + ": true`. " +
+			"Each key is the JSON Pointer of a field that has the same sentence in English.",
+	})
 }
 
 // components returns what all routes share.

@@ -5,7 +5,7 @@ import "strings"
 // Drift is how a machine differs from what the manager made.
 type Drift struct {
 	Path string `json:"path"` // the path of the machine
-	What string `json:"what"` // what differs: machine, size, public address, a volume or a label
+	What string `json:"what"` // a keyword for what differs, such as machine, size, "volume NAME" or "label NAME"
 	Want string `json:"want"` // what the manager made
 	Has  string `json:"has"`  // what is there now
 }
@@ -13,20 +13,49 @@ type Drift struct {
 // Gone is what a machine is that does not exist any more.
 const Gone = "gone"
 
+// DriftKind is the property of a machine that differs. Targets may report others than those below.
+type DriftKind string
+
+// The kinds. They are keywords, which targets report, clients send back and deployments store, so they never change.
+const (
+	DriftOfMachine       DriftKind = "machine"
+	DriftOfAddress       DriftKind = "address"
+	DriftOfPublicAddress DriftKind = "public address"
+	DriftOfService       DriftKind = "service"
+	DriftOfLabels        DriftKind = "labels"
+	DriftOfLabel         DriftKind = "label"  // with a name
+	DriftOfVolume        DriftKind = "volume" // with a name
+	DriftOfDisk          DriftKind = "disk"   // with a name
+)
+
+// Subject returns the kind of a drift, and the name of the label, the volume or the disk.
+func (d Drift) Subject() (kind DriftKind, name string) {
+	keyword, name, _ := strings.Cut(d.What, " ")
+	switch kind := DriftKind(keyword); kind {
+	case DriftOfLabel, DriftOfVolume, DriftOfDisk:
+		return kind, name
+	}
+	return DriftKind(d.What), ""
+}
+
 // Choices returns what can be done about it.
 func (d Drift) Choices() []string {
-	switch {
-	case d.What == "machine" && d.Has == Gone:
+	kind, _ := d.Subject()
+	if kind == DriftOfMachine && d.Has == Gone {
 		return []string{DriftReplace}
-	case d.What == "machine", d.What == "public address", d.What == "service",
-		strings.HasPrefix(d.What, "volume "), d.IsLabel():
+	}
+	switch kind {
+	case DriftOfMachine, DriftOfPublicAddress, DriftOfService, DriftOfVolume, DriftOfLabel, DriftOfLabels:
 		return []string{DriftRepair, DriftReplace, DriftAccept}
 	}
 	return []string{DriftReplace, DriftAccept}
 }
 
 // IsLabel reports whether a label was changed or removed.
-func (d Drift) IsLabel() bool { return strings.HasPrefix(d.What, "label") }
+func (d Drift) IsLabel() bool {
+	kind, _ := d.Subject()
+	return kind == DriftOfLabel || kind == DriftOfLabels
+}
 
 // What can be done about a Drift.
 const (

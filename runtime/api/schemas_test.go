@@ -53,7 +53,9 @@ func (s *schemas) name(t reflect.Type) string {
 	return name
 }
 
-func inAPI(t reflect.Type) bool { return strings.HasPrefix(t.PkgPath(), module+"runtime/api") }
+func inAPI(t reflect.Type) bool {
+	return strings.HasPrefix(t.PkgPath(), module+"runtime/api") && path.Base(t.PkgPath()) != "visit"
+}
 
 func capital(text string) string {
 	if text == "" {

@@ -42,7 +42,7 @@ func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd
 	var list []api.Drift
 	for _, st := range app.Statuses {
 		if died(st) {
-			list = append(list, api.Drift{Path: st.Path, What: "machine", Want: target.Running.String(), Has: api.Gone})
+			list = append(list, notRunning(st.Path, api.Gone))
 		}
 		if !st.Machine || st.MachineID == "" {
 			continue
@@ -61,6 +61,11 @@ func (f Record) hasAccepted(d api.Drift) bool {
 	earlier := d
 	earlier.Has = strings.TrimSuffix(strings.Replace(d.Has, " (", " ", 1), ")")
 	return slices.Contains(f.Accepted, d) || slices.Contains(f.Accepted, earlier)
+}
+
+// notRunning returns the drift of a machine that is in another state.
+func notRunning(path, state string) api.Drift {
+	return api.Drift{Path: path, What: string(api.DriftOfMachine), Want: target.Running.String(), Has: state}
 }
 
 // died reports whether the manager has given up a machine, because its agent was silent and its target did not have it any more (LC-96).
@@ -96,17 +101,17 @@ func (f Record) driftsOf(
 	case err != nil:
 		return nil, err
 	case m.Phase == target.Absent:
-		return []api.Drift{{Path: st.Path, What: "machine", Want: target.Running.String(), Has: api.Gone}}, nil
+		return []api.Drift{notRunning(st.Path, api.Gone)}, nil
 	case m.Phase != target.Running:
 		has := m.Phase.String()
 		if reason := strings.TrimSpace(m.Reason); reason != "" {
 			has += " (" + reason + ")"
 		}
-		list = append(list, api.Drift{Path: st.Path, What: "machine", Want: target.Running.String(), Has: has})
+		list = append(list, notRunning(st.Path, has))
 	}
 	now := platform.PublicAddress(m)
 	if now != "" && st.Address != "" && now != st.Address && target.NetworkOf(here.Handler(), spec.Properties).Public {
-		list = append(list, api.Drift{Path: st.Path, What: "address", Want: st.Address, Has: now})
+		list = append(list, api.Drift{Path: st.Path, What: string(api.DriftOfAddress), Want: st.Address, Has: now})
 	}
 	comparer, compares := here.Handler().(target.Comparer)
 	if !compares {

@@ -30,7 +30,7 @@ func priced(line planline.Line, b *price.Bill) planline.Line {
 	if b == nil {
 		return line
 	}
-	return line.With(i18n.Pending(b.Sum()))
+	return line.With(b.Sum())
 }
 
 // expenseLines says what the machines cost, and which limits they come near.
@@ -39,7 +39,7 @@ func (c Plan) expenseLines() (lines []i18n.Text) {
 	if e == nil {
 		return nil
 	}
-	lines = []i18n.Text{i18n.Pending(e.Bill.Until(c.left))}
+	lines = []i18n.Text{e.Bill.Until(c.left)}
 	if e.Bill.Unknown > 0 {
 		lines = append(lines, c.priceAdvice...)
 	}

@@ -2,7 +2,6 @@ package deployment
 
 import (
 	"context"
-	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
@@ -32,8 +31,9 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 		}
 	}
 	places := placer.Place(ctx, q)
-	c.hosts, c.Notes, c.Blockers = places.Hosts, append(c.Notes, planline.Notes(i18n.PendingAll(places.Notes))...),
-		append(c.Blockers, i18n.PendingAll(places.Blockers)...)
+	c.hosts = places.Hosts
+	c.Notes = append(c.Notes, planline.Notes(places.Notes)...)
+	c.Blockers = append(c.Blockers, places.Blockers...)
 }
 
 // review adds to a plan what a cluster would do with its new and its replaced machines.
@@ -43,7 +43,7 @@ func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan
 		notes, blockers := reviewer.Review(ctx, platform.Review{
 			App: f.Name, Template: c.named, Status: status, Replaced: c.Diff.Machines,
 		})
-		c.addRemarks(notes, i18n.PendingAll(blockers))
+		c.addRemarks(notes, blockers)
 	}
 }
 
@@ -57,10 +57,6 @@ func (s *Running) keepHosts(c Plan) error {
 
 // addRemarks adds the notes and the blockers that a plan does not have yet.
 func (c *Plan) addRemarks(notes []planline.Line, blockers []i18n.Text) {
-	for _, note := range notes {
-		if !slices.Contains(planline.Texts(c.Notes), note.Text) {
-			c.Notes = append(c.Notes, note)
-		}
-	}
+	c.Notes = appendNew(c.Notes, notes)
 	c.Blockers = appendNew(c.Blockers, blockers)
 }

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -102,7 +101,7 @@ func (c Plan) Lines() (lines []planline.Line) {
 		lines = append(lines, c.stepLines()...)
 	}
 	if c.Expenses != nil {
-		lines = append(lines, planline.Notes(i18n.PendingAll(c.Expenses.Bill.Details()))...)
+		lines = append(lines, planline.Notes(c.Expenses.Bill.Details())...)
 	}
 	return lines
 }
@@ -110,7 +109,7 @@ func (c Plan) Lines() (lines []planline.Line) {
 // hostUses describes how the files use the host of the manager.
 func (c Plan) hostUses() (uses []i18n.Text) {
 	for _, u := range c.Uses {
-		uses = append(uses, i18n.Raw(strings.TrimPrefix(u.String(), "! ")))
+		uses = append(uses, u.Words())
 	}
 	return append(uses, c.Warnings...)
 }
@@ -210,11 +209,11 @@ func (f *Record) makePlan(
 	}
 	c.Diff, c.Warnings = f.difference(t, app, files, replaced), f.warnings()
 	if c.Diff.Conflict != nil {
-		c.Blockers = []i18n.Text{i18n.Pending(c.Diff.Conflict.Headline())}
+		c.Blockers = []i18n.Text{c.Diff.Conflict.Headline()}
 		return c, nil
 	}
 	c.addSurge()
-	settingNotes := planline.Notes(i18n.PendingAll(f.planSettings(where, &c, files)))
+	settingNotes := planline.Notes(f.planSettings(where, &c, files))
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
@@ -230,9 +229,9 @@ func (f *Record) makePlan(
 		}
 		c.Expenses, c.bills = e.Expenses, e.Created
 		c.Notes, c.Blockers = f.previewExpiry(time.Now())
-		c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(f.volumeNotes(ctx, where, c.named, app))),
-			planline.Notes(i18n.PendingAll(e.Reach.Ways))) // after the price
-		c.Blockers = append(i18n.PendingAll(e.Reach.Blockers), c.Blockers...)
+		c.Notes = slices.Concat(c.Notes, planline.Notes(f.volumeNotes(ctx, where, c.named, app)),
+			planline.Notes(e.Reach.Ways)) // after the price
+		c.Blockers = append(e.Reach.Blockers, c.Blockers...)
 		f.inspect(ctx, where, &c, app)
 	}
 	if err == nil && (has(plan.Create, plan.Add, plan.Start) || c.Diff.Machines != nil) {
@@ -264,10 +263,10 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 		c.Blockers = append(c.Blockers, api.NoInstances)
 		c.noInstances = len(c.Blockers)
 	}
-	c.Blockers = slices.Concat(c.Blockers, i18n.PendingAll(f.portBlockers(c.Diff, c.named, app)), i18n.PendingAll(f.busyPorts(where, *c)))
+	c.Blockers = slices.Concat(c.Blockers, f.portBlockers(c.Diff, c.named, app), f.busyPorts(where, *c))
 	if c.New {
 		others, _ := f.OnHost().List() // some may be damaged
-		c.Notes = append(c.Notes, planline.Notes(i18n.PendingAll(f.duplicateNotes(others)))...)
+		c.Notes = append(c.Notes, planline.Notes(f.duplicateNotes(others))...)
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
@@ -94,14 +93,14 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 	next.Source = cmp.Or(o.Draft, f.Source)
 	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
 	if why := f.lostAgents(next, app); why != "" {
-		c.Blockers = append(c.Blockers, i18n.Pending(why))
+		c.Blockers = append(c.Blockers, why)
 	}
 	now := time.Now()
 	if why := f.earlyRemoval(next, app, now); why != "" {
-		c.Blockers = append(c.Blockers, i18n.Pending(why))
+		c.Blockers = append(c.Blockers, why)
 	} else if c.Empty() && c.retargeted {
 		notes, _ := next.previewExpiry(now)
-		c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(f.endedNotes(app, now))), notes)
+		c.Notes = slices.Concat(c.Notes, planline.Notes(f.endedNotes(app, now)), notes)
 	}
 	return c, err
 }

@@ -130,30 +130,34 @@ type watchedMachine struct {
 func (w watchedMachine) progress(now time.Time) *api.Progress {
 	st := w.status
 	p := &api.Progress{Since: st.Since, Problem: w.problem, Console: w.seen.Console}
+	awaitsAgent := false
 	switch {
 	case st.State == lifecycle.Undeploying:
 		return &api.Progress{Activity: "being removed", Since: st.Since}
 	case w.boots:
 		return &api.Progress{Activity: managerd.BeingStarted, Since: w.seen.PoweredOn}
 	case st.State == lifecycle.Deploying && w.seen.Activity != "":
-		p.Activity, p.Since = i18n.Pending(w.seen.Activity), w.seen.Since
+		p.Activity, p.Since = w.seen.Activity, w.seen.Since
+		awaitsAgent = w.seen.SetUp
 	case st.State == lifecycle.Deploying && st.MachineID == "":
 		p.Activity = "being created"
 	case st.SetupFailed:
 		p.Activity = "not set up"
 	case st.State == lifecycle.Deploying, st.State == lifecycle.Problem:
-		p.Activity = managerd.AwaitingAgent
+		p.Activity, awaitsAgent = managerd.AwaitingAgent, true
 	case st.Unknown && w.problem != "": // its stored state does not say since when
-		p.Activity, p.Since = managerd.AwaitingAgent, now
+		p.Activity, p.Since, awaitsAgent = managerd.AwaitingAgent, now, true
 	case !st.Unknown && !w.recipesSince.IsZero():
 		return &api.Progress{Activity: "running recipes", Since: w.recipesSince}
 	default:
 		return nil
 	}
 	late := st.State == lifecycle.Problem || now.Sub(st.Since) >= managerd.SilentAfter
-	if late && w.mustReach != "" && p.Activity == managerd.AwaitingAgent {
-		p.Problem = cmp.Or(p.Problem, i18n.Textf("no agent has reached the manager at %s (%s): that address "+
-			"must lead to its host, and the port must be open", w.mustReach, target.ManagerAddress))
+	if late && w.mustReach != "" && awaitsAgent {
+		p.Problem = cmp.Or(p.Problem, i18n.Textf(
+			"no agent has reached the manager at %s (%s): that address "+
+				"must lead to its host, and the port must be open",
+			w.mustReach, target.ManagerAddress))
 	}
 	return p
 }

@@ -27,7 +27,7 @@ func TestProgressOfAMachine(t *testing.T) {
 		return manager.Status{State: state, Since: now.Add(-lasts), MachineID: "i-1"}
 	}
 	early, late := in(lifecycle.Deploying, time.Minute), in(lifecycle.Deploying, 2*time.Minute)
-	booting, ready := managerd.Sighting{Activity: "booting"}, managerd.Sighting{Activity: managerd.AwaitingAgent}
+	booting, ready := managerd.Sighting{Activity: "booting"}, managerd.Sighting{Activity: managerd.AwaitingAgent, SetUp: true}
 	const here, away = "laptop:8443", "waiting for its agent; no agent has reached the manager at laptop:8443 (manager."
 	for _, c := range []struct {
 		machine watchedMachine

@@ -27,7 +27,7 @@ func (c Plan) Summary() api.Plan {
 	}
 	p.Same, p.Behind, p.Phases = c.release.Same, c.Diff.Outdated, len(c.Diff.Phases)
 	if conflict := c.Diff.Conflict; conflict != nil { // the server adds the cures that it has simulated
-		p.Conflict = &api.Conflict{Headline: i18n.Pending(conflict.Headline()), Reasons: i18n.PendingAll(conflict.Reasons)}
+		p.Conflict = &api.Conflict{Headline: conflict.Headline(), Reasons: conflict.Reasons}
 	}
 	if c.release.Resumes { // its steps were confirmed when it began
 		p.Rollout = &c.Before.Rollout
@@ -47,7 +47,7 @@ func (c Plan) Summary() api.Plan {
 	for _, s := range c.Diff.Steps {
 		if !c.New { // otherwise each instance was listed
 			p.Steps = append(p.Steps, api.Step{
-				Do: s.Kind.String(), Path: s.Path, Detail: i18n.Pending(s.Detail), Reason: i18n.Pending(s.Reason),
+				Do: s.Kind.String(), Path: s.Path, Detail: s.Detail, Reason: s.Reason,
 				Destroy: s.Destroy, Loss: c.losses[s.Number], Price: c.priceOf(s.Kind, s.Path),
 			})
 			p.LosesData = p.LosesData || c.losses[s.Number] != ""

@@ -405,11 +405,11 @@ func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 		is, has := after[name]
 		switch {
 		case had && !has:
-			return i18n.Textf("%s is no longer set", i18n.Textf(what, name))
+			return i18n.Textf("[[value]]%s is no longer set", i18n.Textf(what, name))
 		case !had && has:
-			return i18n.Textf("%s is set", i18n.Textf(what, name))
+			return i18n.Textf("[[value]]%s is set", i18n.Textf(what, name))
 		case was != is:
-			return i18n.Textf("%s changed", i18n.Textf(what, name))
+			return i18n.Textf("[[value]]%s changed", i18n.Textf(what, name))
 		}
 	}
 	return ""

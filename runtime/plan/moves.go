@@ -319,7 +319,7 @@ func summary(steps []Step) i18n.Text {
 		for ; len(steps) > 0 && steps[0].Kind == s.Kind; steps = steps[1:] {
 			paths = append(paths, steps[0].Path)
 		}
-		what := i18n.Join(" ", s.Kind.Words(), someInstances(paths), s.Detail)
+		what := s.what(someInstances(paths))
 		switch s.Kind {
 		case Scripts:
 			texts = append(texts, i18n.Textf("change %s", someFiles(s.scripts)))

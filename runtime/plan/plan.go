@@ -132,8 +132,9 @@ type Step struct {
 	// Upgrade is what a Restart or a Reload does to an instance that keeps its version; UpToDate for others.
 	Upgrade message.Upgrade
 
-	noReturn i18n.Text // see Phase
-	scripts  []string  // the files that a step of the kind Scripts changes
+	noReturn   i18n.Text // see Phase
+	scripts    []string  // the files that a step of the kind Scripts changes
+	deployOnly bool      // a step of the kind Start leaves its instance stopped
 }
 
 // Variable names a variable of the instances of a component.
@@ -241,7 +242,7 @@ func (p Plan) Lines() []planline.Line {
 	}
 	for _, s := range p.Steps {
 		if p.Phases == nil {
-			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)), s.after(), s.what(), s.Reason)
+			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)), s.after(), s.what(i18n.Raw(s.Path)), s.Reason)
 		}
 	}
 	for _, r := range p.Refused {
@@ -257,8 +258,12 @@ func (p Plan) Lines() []planline.Line {
 // String returns the plan in English, one line for each step.
 func (p Plan) String() string { return strings.Join(planline.Strings(p.Lines()), "\n") }
 
-func (s Step) what() i18n.Text {
-	return i18n.Join(" ", s.Kind.Words(), i18n.Raw(s.Path), s.Detail)
+// what says what a step does to some instances.
+func (s Step) what(paths i18n.Text) i18n.Text {
+	if s.deployOnly {
+		return i18n.Textf("start %s without starting it", paths)
+	}
+	return i18n.Join(" ", s.Kind.Words(), paths, s.Detail)
 }
 
 // after returns the steps that a step waits for: "after 2 and 3", "after 1 to 5"; "" for none.

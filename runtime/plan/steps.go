@@ -47,7 +47,7 @@ func (m *maker) rename() {
 			n.again, n.takes = m.state[g.path], true
 		case m.fitsBelow(g.parent, g.old):
 			m.step(Step{
-				Kind: Rename, Path: g.path, Detail: i18n.Textf("to %s", n.decl.Name), Reason: "only the name changed",
+				Kind: Rename, Path: g.path, Detail: i18n.Textf("[[new name]]to %s", n.decl.Name), Reason: "only the name changed",
 				Op: manager.Rename{Path: g.path, Name: n.decl.Name},
 			})
 			goneDone, newDone = append(goneDone, p[0][0]), append(newDone, p[1][0])
@@ -320,8 +320,9 @@ func (m *maker) add(n added) {
 		m.start(n.path(), "its start failed before", k)
 	case n.takes && n.again == lifecycle.DeployedStopped && !g.IsMachine(g.Component(n.decl.Component)):
 		m.step(Step{
-			Kind: Start, Path: n.path(), Detail: "without starting it", Reason: "it was deployed and stopped",
-			Op: manager.Request{Path: n.path(), State: lifecycle.DeployedStopped},
+			Kind: Start, Path: n.path(), Detail: "without starting it", deployOnly: true,
+			Reason: "it was deployed and stopped",
+			Op:     manager.Request{Path: n.path(), State: lifecycle.DeployedStopped},
 		}, k)
 	case n.takes && n.again != lifecycle.NotDeployed && n.again != lifecycle.Undeploying:
 		m.start(n.path(), i18n.Textf("it was %s before", n.again.Words()), k)

@@ -18,7 +18,7 @@ func Unstarted(s manager.Status) i18n.Text {
 	case lifecycle.NotDeployed, lifecycle.DeployedStopped:
 		switch {
 		case s.Failure == nil:
-			return i18n.Textf("it is %s", s.State.Words())
+			return i18n.Textf("[[instance]]it is %s", s.State.Words())
 		case !s.Failure.Next.IsZero():
 			return "" // it is tried again automatically
 		}

@@ -131,11 +131,11 @@ func servesNobody(g *model.Graph, typ string) bool {
 // succeeds, or an invariant that it breaks without any fault.
 func Refusal(s Scene) *api.Conflict {
 	if c := s.Plan.Conflict; c != nil {
-		refusal := &api.Conflict{Headline: i18n.Pending(c.Headline()), Reasons: i18n.PendingAll(c.Reasons)}
+		refusal := &api.Conflict{Headline: c.Headline(), Reasons: c.Reasons}
 		for _, cure := range c.Cures {
 			s.Plan = cure.Plan
 			if r := simulate(s); r.Violations == nil && !r.Abandoned && r.Unfinished == "" {
-				refusal.Cures = append(refusal.Cures, api.Cure{Kind: kindOf(cure), Text: i18n.Pending(cure.Text), Gaps: r.Gaps()})
+				refusal.Cures = append(refusal.Cures, api.Cure{Kind: kindOf(cure), Text: cure.Text, Gaps: r.Gaps()})
 			}
 		}
 		return refusal

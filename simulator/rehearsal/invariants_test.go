@@ -113,7 +113,7 @@ func TestWrongPlanIsRefused(t *testing.T) {
 		"never Balancer without Web":       "roll Web by 3",
 	} {
 		c := Refusal(unguarded(release(t, planned, "Web", "Schema"), broken))
-		if c == nil || c.Headline != i18n.Textf("the simulated rollout breaks \"%s\" (application.rollout:1)", broken) {
+		if c == nil || c.Headline.String() != fmt.Sprintf("the simulated rollout breaks \"%s\" (application.rollout:1)", broken) {
 			t.Errorf("%s: %+v", broken, c)
 		}
 	}

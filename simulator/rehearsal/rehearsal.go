@@ -90,7 +90,7 @@ func Rehearse(s Scene) api.Rehearsal {
 	if s.Old != nil && !s.Quick && !s.mixed { // otherwise Old is not the release that the way back brings
 		r.Back = api.Span(back(r.plain.World, s, r.history.before))
 	}
-	r.Held, r.Profiled = i18n.PendingAll(holding(&r.Rehearsal, s.Plan.Invariants)), s.profiled
+	r.Held, r.Profiled = holding(&r.Rehearsal, s.Plan.Invariants), s.profiled
 	return r.Rehearsal
 }
 
@@ -161,11 +161,11 @@ func (r *result) addPhases() {
 		one.Lasts = max(0, shownEnd-one.Begins)
 		r.Steps = append(r.Steps, one)
 		r.Phases = append(r.Phases, api.RehearsedPhase{
-			Number: one.Number, Text: i18n.Pending(p.Text), Begins: one.Begins, Lasts: one.Lasts, NoReturn: i18n.Pending(p.NoReturn),
+			Number: one.Number, Text: p.Text, Begins: one.Begins, Lasts: one.Lasts, NoReturn: p.NoReturn,
 		})
 	}
 	if end := x.Rollout(); end.State != manager.RolloutDone {
-		r.Unfinished = i18n.Pending(cmp.Or(end.ReasonText, "the manager refuses it"))
+		r.Unfinished = cmp.Or(end.ReasonText, "the manager refuses it")
 	}
 	r.Promotions = x.promotions
 }
@@ -179,7 +179,7 @@ func (r *result) addInvariants() {
 	c := newCensus(r.scene, x, r.ages)
 	for _, l := range x.plan.Invariants {
 		if c.excess(&l) > 0 {
-			r.BrokenBefore = append(r.BrokenBefore, i18n.Pending(l.Cite()))
+			r.BrokenBefore = append(r.BrokenBefore, i18n.Raw(l.Cite()))
 		}
 	}
 	r.Violations, r.Serving = violations(c, x, always), serving(newCensus(r.scene, x, r.ages), x)
