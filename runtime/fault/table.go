@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/codec/phrase"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/operation"
 )
@@ -54,7 +55,7 @@ var Table = sync.OnceValue(func() *phrase.Table {
 func Read(line string) (Fault, error) {
 	f, err := Table().Read(line)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", line, err)
+		return nil, i18n.Errorf("%s: %w", line, err)
 	}
 	return f.(Fault), nil
 }

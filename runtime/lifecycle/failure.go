@@ -1,7 +1,7 @@
 package lifecycle
 
 import (
-	"slices"
+	"cmp"
 	"strings"
 	"time"
 
@@ -46,6 +46,13 @@ const (
 	TerminateMachine = "terminate machine"
 )
 
+var machineOperations = map[string]i18n.Text{
+	CreateMachine:    "create machine",
+	ConfigureMachine: "configure machine",
+	StartMachine:     "start machine",
+	TerminateMachine: "terminate machine",
+}
+
 // Operations of the failures of a service that had been ready. One that never was has failed its start.
 const (
 	Crashed = "run"   // its process ended
@@ -73,9 +80,7 @@ func (f Failure) Because(reason i18n.Text) *Failure {
 func (f *Failure) Reason() i18n.Text { return i18n.Merge(f.Message, f.Text) }
 
 // OfMachine reports whether an operation of a target has failed.
-func (f *Failure) OfMachine() bool {
-	return slices.Contains([]string{CreateMachine, ConfigureMachine, StartMachine, TerminateMachine}, f.Operation)
-}
+func (f *Failure) OfMachine() bool { return machineOperations[f.Operation] != "" }
 
 // String returns Words in English.
 func (f *Failure) String() string { return f.Words().String() }
@@ -89,12 +94,17 @@ func (f *Failure) Words() i18n.Text {
 	case Unready:
 		text = i18n.Textf("not ready: %s", f.Reason())
 	default:
-		text = i18n.Textf("%s: %s", f.Operation, f.Reason())
+		text = i18n.Textf("%s: %s", f.operationWords(), f.Reason())
 	}
 	if f.Next.IsZero() {
 		return i18n.Join(", ", text, f.Retry(time.Time{}))
 	}
 	return text
+}
+
+// operationWords does not translate the names of recipes.
+func (f *Failure) operationWords() i18n.Text {
+	return cmp.Or(machineOperations[f.Operation], i18n.Raw(f.Operation))
 }
 
 // Output returns the line of its cause; "" if its message has that line.

@@ -212,7 +212,7 @@ func (w *machineWorkers) observed(ctx context.Context, m manager.Machine, h hidd
 func (w *machineWorkers) reportEnded(m manager.Machine, seen target.Machine, h hidden) {
 	starting := seen.Phase == target.Stopped && w.invite != nil // a cloud reports that for a while after a start
 	if (seen.Phase == target.Stopped || seen.Phase == target.Failing) && seen.Reason != "" && !starting {
-		w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: i18n.Pending(h.mask(seen.Reason))})
+		w.post(manager.MachineDelayed{App: m.App, Path: m.Path, Gen: m.Gen, Error: i18n.Raw(h.mask(seen.Reason))})
 	}
 }
 
@@ -434,12 +434,14 @@ func (w *machineWorkers) look(life context.Context, m manager.Machine, pause tim
 
 // engineWords returns why an engine does not run a machine now.
 func engineWords(m target.Machine) i18n.Text {
-	if m.Activity == "" || strings.Contains(m.Reason, m.Activity) {
-		return i18n.Pending(cmp.Or(m.Reason, BeingStarted))
-	} else if strings.Contains(m.Activity, m.Reason) {
-		return i18n.Pending(m.Activity)
+	activity := m.ActivityWords()
+	switch english := activity.String(); { // one may repeat the other
+	case strings.Contains(m.Reason, english):
+		return cmp.Or(i18n.Merge(m.Reason, activity), BeingStarted)
+	case strings.Contains(english, m.Reason):
+		return activity
 	}
-	return i18n.Textf("%s: %s", m.Activity, m.Reason)
+	return i18n.Textf("%s: %s", activity, m.Reason)
 }
 
 // lookLater queries a machine after a pause, if its agent is silent then.
@@ -455,7 +457,7 @@ func (w *machineWorkers) lookLater(life context.Context, m manager.Machine, paus
 // reason returns the text of an error without its context, for messages that already name the failed operation.
 func reason(err error) i18n.Text {
 	if e, ok := err.(*target.Error); ok { // only if it is not wrapped, because the text around it would be lost
-		return i18n.Pending(e.Reason())
+		return e.ReasonWords()
 	}
 	return i18n.FromError(err)
 }

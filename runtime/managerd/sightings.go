@@ -87,7 +87,7 @@ func (s *sightings) advance(key target.Key, p target.Progress, now time.Time) {
 		if activity := activityOf(p); activity != one.Activity {
 			one.Activity, one.Since, one.SetUp = activity, now, p.Act == target.ActDone
 		}
-		if p.Act == target.ActAdvance && p.Machine.Phase == target.Stopped && p.Machine.Activity == "" {
+		if p.Act == target.ActAdvance && p.Machine.Phase == target.Stopped && p.Machine.ActivityWords() == "" {
 			one.PoweredOn = one.Since
 		}
 	})
@@ -98,8 +98,8 @@ func activityOf(p target.Progress) i18n.Text {
 	switch m := p.Machine; {
 	case p.Act == target.ActDone:
 		return AwaitingAgent
-	case m.Activity != "":
-		return i18n.FromKey(m.Activity)
+	case m.ActivityWords() != "":
+		return m.ActivityWords()
 	case m.Phase == target.Running:
 		return "being set up"
 	case m.Phase == target.Stopped:

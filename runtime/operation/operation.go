@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/codec/phrase"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -142,7 +143,7 @@ func formsOfRules() []phrase.Form {
 func Read(line string) (Op, error) {
 	op, err := Table().Read(line)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", line, err)
+		return nil, i18n.Errorf("%s: %w", line, err)
 	}
 	return op.(Op), nil
 }

@@ -94,7 +94,7 @@ func (l line) errorAt(offset int, message string) error {
 func (l line) step() (Step, error) {
 	step, err := readStep(l.text)
 	if invalid := (*phrase.Mistake)(nil); errors.As(err, &invalid) {
-		return nil, l.errorAt(invalid.Offset, invalid.Message)
+		return nil, l.errorAt(invalid.Offset, invalid.Message.String())
 	}
 	return step, err
 }

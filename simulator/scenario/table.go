@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/codec/phrase"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/operation"
@@ -122,5 +123,5 @@ func readStep(text string) (Step, error) {
 		return nil, mistake
 	}
 	verbs = slices.Compact(slices.Sorted(slices.Values(verbs)))
-	return nil, &phrase.Mistake{Offset: strings.Index(text, verb), Message: fmt.Sprintf("%q is not a step: write %s", verb, strings.Join(verbs, ", "))}
+	return nil, &phrase.Mistake{Offset: strings.Index(text, verb), Message: i18n.Textf("%q is not a step: write %s", verb, strings.Join(verbs, ", "))}
 }

@@ -101,10 +101,13 @@ func (t *Table) Verbs() []string {
 // Mistake says why a text cannot be read.
 type Mistake struct {
 	Offset  int // in bytes
-	Message string
+	Message i18n.Text
 }
 
-func (m *Mistake) Error() string { return m.Message }
+func (m *Mistake) Error() string { return m.Message.String() }
+
+// Words returns the message.
+func (m *Mistake) Words() i18n.Text { return m.Message }
 
 // Read returns the value of a text. If several forms fit, the one with most words counts. It returns a *Mistake if none
 // does.
@@ -137,7 +140,8 @@ func (t *Table) Read(text string) (any, error) {
 // explain selects the mistake that was found last in the text. If it is not clear what was meant, it lists the forms.
 func explain(verb, text string, problems []failure, near, verbs []string) *Mistake {
 	if len(problems) == 0 {
-		return &Mistake{len(text) - len(strings.TrimLeft(text, " \t")), fmt.Sprintf("%q is unknown: write %s", verb, strings.Join(verbs, ", "))}
+		at := len(text) - len(strings.TrimLeft(text, " \t"))
+		return &Mistake{at, i18n.Textf("%q is unknown: write %s", verb, strings.Join(verbs, ", "))}
 	}
 	last := slices.MaxFunc(problems, func(a, b failure) int { return cmp.Compare(a.at, b.at) }).at
 	var arguments, all []string
@@ -153,13 +157,16 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 	for _, messages := range [][]string{arguments, all} {
 		slices.Sort(messages)
 		if messages = slices.Compact(messages); len(messages) == 1 && messages[0] != "" {
-			return &Mistake{last, messages[0]}
+			return &Mistake{last, i18n.Raw(messages[0])}
 		}
 		if len(messages) > 0 {
 			break
 		}
 	}
-	return &Mistake{last, "write " + strings.Join(near[:len(near)-1], ", ") + strings.Repeat(" or ", min(len(near)-1, 1)) + near[len(near)-1]}
+	if len(near) == 1 {
+		return &Mistake{last, i18n.Textf("[[advice]]write %s", near[0])}
+	}
+	return &Mistake{last, i18n.Textf("[[advice]]write %s or %s", strings.Join(near[:len(near)-1], ", "), near[len(near)-1])}
 }
 
 // Write returns the text of a value, and whether a form describes it.
