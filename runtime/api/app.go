@@ -3,6 +3,7 @@ package api
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -60,7 +61,7 @@ func (a App) Stored() App {
 }
 
 // Info summarizes an application (MG-72): how many instances are in each state, and the worst problem, "" for none.
-func (a App) Info() (count map[lifecycle.State]int, worst string) {
+func (a App) Info() (count map[lifecycle.State]int, worst i18n.Text) {
 	count = map[lifecycle.State]int{}
 	rank := 0
 	for _, s := range a.Statuses {
@@ -73,9 +74,9 @@ func (a App) Info() (count map[lifecycle.State]int, worst string) {
 			serious = 1
 		}
 		if serious > rank {
-			rank, worst = serious, s.Path
+			rank, worst = serious, i18n.Raw(s.Path)
 			if s.Failure != nil {
-				worst += ": " + s.Failure.Operation + ": " + s.Failure.Message
+				worst = i18n.Textf("%s: %s: %s", s.Path, s.Failure.Operation, s.Failure.Reason())
 			}
 		}
 	}

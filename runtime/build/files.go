@@ -20,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/model/image"
 	modelload "github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
 // realPath returns a path without links; the same path if it does not exist.
@@ -158,8 +159,9 @@ func (p *project) noteHiddenSource(ctx context.Context) {
 			}
 			names, _ := gitfiles.List(ctx, filepath.Join(c.build.Context, inner)) // the project may lack that folder
 			if at := slices.IndexFunc(names, sourceFile.MatchString); at >= 0 {
-				p.notes = append(p.notes, fmt.Sprintf("! %s runs the first version of %s, because the volume at %s hides its changes; "+
-					"keep only the files with data, as with: roboconf init --keep FILE  %s",
+				p.notes = append(p.notes, template.WarningMark+fmt.Sprintf(
+					"%s runs the first version of %s, because the volume at %s hides its changes; "+
+						"keep only the files with data, as with: roboconf init --keep FILE  %s",
 					c.name, filepath.Join(inner, names[at]), folder, c.place(image.KeyVolumes)))
 			}
 		}

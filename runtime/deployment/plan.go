@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -218,8 +219,7 @@ func (f *Record) makePlan(
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
 	if maker, is := where.(platform.ImageMaker); is && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
-		images, failed := maker.MissingImages(ctx, c.named)
-		c.Images, err = i18n.PendingAll(images), failed
+		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
 		var e platform.Estimate
@@ -249,7 +249,7 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	t, app := c.from, c.Before
 	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
 	f.reviewImages(where, c)
-	c.Notes = slices.Concat(c.Notes, planline.Notes(i18n.PendingAll(t.Notes)), deployNotes(t, c.Diff), c.Diff.Notes(),
+	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployNotes(t, c.Diff), c.Diff.Notes(),
 		plan.CopyNotes(t.App, app.Statuses))
 	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
 	for _, p := range t.Findings {
@@ -268,6 +268,18 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 		others, _ := f.OnHost().List() // some may be damaged
 		c.Notes = append(c.Notes, planline.Notes(f.duplicateNotes(others))...)
 	}
+}
+
+// templateNotes returns the notes of a template. They are not translated, because its lock file stores them.
+func templateNotes(t *template.Template) (notes []planline.Line) {
+	for _, note := range t.Notes {
+		line := planline.Notef("%s", note)
+		if strings.HasPrefix(note, template.WarningMark) {
+			line.Kind = planline.Warning
+		}
+		notes = append(notes, line)
+	}
+	return notes
 }
 
 // difference returns the steps from a deployment to its files.

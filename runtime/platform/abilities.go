@@ -17,7 +17,7 @@ import (
 // ImageMaker is a Provider whose machines need images on this host.
 type ImageMaker interface {
 	// MissingImages returns what must be built or pulled before the machines of an application are created, as text.
-	MissingImages(ctx context.Context, t *template.Template) ([]string, error)
+	MissingImages(ctx context.Context, t *template.Template) ([]i18n.Text, error)
 }
 
 // Replacer is a Provider of containers that has their files within reach.

@@ -145,7 +145,7 @@ func (p presenter) applications() []api.Section {
 			card.Lines = append(card.Lines, sanitize.Plain(app.Description))
 		}
 		_, worst := app.Info()
-		card.Output = p.sayAll(worst)
+		card.Output = p.sayAll(worst.String())
 		card.Links = []api.PageLink{other.linkTo("Open the application "+card.Title, url.Values{})}
 		all.Cards = append(all.Cards, card)
 	}

@@ -18,6 +18,8 @@ import (
 const (
 	LockFile   = ".roboconf/images.json"
 	LockFormat = 1
+	// WarningMark begins the notes of a lock file that are warnings.
+	WarningMark = "! "
 )
 
 // Lock is the result of a build: the machines that the images of an application need. It has no secret in clear.

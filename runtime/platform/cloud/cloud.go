@@ -166,7 +166,7 @@ func (c *provider) complete(p map[string]string, m manager.Machine, agent []stri
 }
 
 // MissingImages implements platform.ImageMaker.
-func (c *provider) MissingImages(ctx context.Context, t *template.Template) ([]string, error) {
+func (c *provider) MissingImages(ctx context.Context, t *template.Template) ([]i18n.Text, error) {
 	if c.containers == nil {
 		return nil, nil
 	}

@@ -55,14 +55,14 @@ func checkProperties(t *template.Template) (err error) {
 }
 
 // MissingImages implements platform.ImageMaker.
-func (p *Provider) MissingImages(ctx context.Context, t *template.Template) ([]string, error) {
+func (p *Provider) MissingImages(ctx context.Context, t *template.Template) ([]i18n.Text, error) {
 	return p.MissingFor(ctx, t, func(manager.Machine) bool { return true })
 }
 
 // MissingFor is MissingImages for some machines.
 func (p *Provider) MissingFor(
 	ctx context.Context, t *template.Template, concerns func(manager.Machine) bool,
-) ([]string, error) {
+) ([]i18n.Text, error) {
 	e, err := docker.Connect(ctx, p.engines, "")
 	if err != nil {
 		return nil, err
@@ -71,18 +71,18 @@ func (p *Provider) MissingFor(
 	if err := checkProperties(t); err != nil {
 		return nil, err
 	}
-	var list []string
+	var list []i18n.Text
 	for _, i := range imagesFor(t.App, t.Targets, concerns) {
 		there, err := e.Has(ctx, i.Tag)
 		if err != nil {
 			return nil, err
 		}
-		verb := "make"
+		step := i18n.Textf("make image %s", i.Tag)
 		if i.On == nil {
-			verb = "pull"
+			step = i18n.Textf("pull image %s", i.Tag)
 		}
 		if !there {
-			list = append(list, verb+" image "+i.Tag+"  not there; it stays for the next time")
+			list = append(list, i18n.Join("  ", step, "not there; it stays for the next time"))
 		}
 	}
 	return list, nil
