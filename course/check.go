@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/scenario"
 )
@@ -216,10 +217,10 @@ func (c Check) In(lang diag.Language) string {
 	for i, hole := range slices.DeleteFunc(strings.Fields(c.form.pattern), func(w string) bool { return !isHole(w) }) {
 		word := c.args[i]
 		if s, err := stateOf(word); hole == "STATE" && err == nil {
-			word = locale.Say(lang, s.Word())
+			word = locale.In(lang, s.Words())
 		}
 		if hole == "FAULT" {
-			word = locale.Say(lang, word)
+			word = locale.In(lang, faultOf(word))
 		}
 		args = append(args, word)
 	}
@@ -239,3 +240,12 @@ func (c Check) Holds(n Now) bool {
 
 // component returns a component by name.
 func (n Now) component(name string) *model.Component { return n.Model.App.Graph.Component(name) }
+
+// faultOf returns a fault as a trace has it.
+func faultOf(line string) i18n.Text {
+	f, err := fault.Read(line)
+	if err != nil {
+		return i18n.Raw(line)
+	}
+	return fault.Words(f)
+}

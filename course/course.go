@@ -8,6 +8,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/page"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -105,7 +106,7 @@ func Read(name string, folder fs.FS) (*Course, error) {
 	}
 	entries, err := fs.ReadDir(folder, ".")
 	if err != nil {
-		return nil, fmt.Errorf("find exercises: %w", err)
+		return nil, i18n.Errorf("find exercises: %w", err)
 	}
 	var problems mistakes
 	for _, entry := range entries {
@@ -121,7 +122,7 @@ func Read(name string, folder fs.FS) (*Course, error) {
 		c.Exercises = append(c.Exercises, e)
 	}
 	if len(c.Exercises) == 0 {
-		return nil, fmt.Errorf("no exercise found: the folder of an exercise contains a file %q (docs/learn.md)", definition)
+		return nil, i18n.Errorf("no exercise found: the folder of an exercise contains a file %q (docs/learn.md)", definition)
 	}
 	return c, problems.err()
 }

@@ -2,12 +2,13 @@ package course
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Desk stores the user's work on exercises: a folder for each exercise, and a copy of the work before the last reset.
@@ -33,10 +34,10 @@ func (d Desk) Open(e *Exercise) (string, error) {
 func (d Desk) Reset(e *Exercise) (string, error) {
 	dir := d.dir(e)
 	if err := os.RemoveAll(dir + before); err != nil {
-		return "", fmt.Errorf("restart the exercise: %w", err)
+		return "", i18n.Errorf("restart the exercise: %w", err)
 	}
 	if err := os.Rename(dir, dir+before); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("save your work: %w", err)
+		return "", i18n.Errorf("save your work: %w", err)
 	}
 	return dir, d.lay(e)
 }
@@ -45,7 +46,7 @@ func (d Desk) Reset(e *Exercise) (string, error) {
 func (d Desk) Back(e *Exercise) (string, error) {
 	dir := d.dir(e)
 	if _, err := os.Stat(dir + before); err != nil {
-		return "", errors.New("there is nothing to bring back: you have not begun again yet")
+		return "", i18n.Errorf("there is nothing to bring back: you have not begun again yet")
 	}
 	now := dir + before + before
 	err := os.Rename(dir, now)
@@ -56,7 +57,7 @@ func (d Desk) Back(e *Exercise) (string, error) {
 		err = os.Rename(now, dir+before)
 	}
 	if err != nil {
-		return "", fmt.Errorf("restore your work: %w", err)
+		return "", i18n.Errorf("restore your work: %w", err)
 	}
 	return dir, nil
 }
@@ -78,7 +79,7 @@ func (d Desk) Solve(e *Exercise) error {
 		err = os.WriteFile(d.mark(e), []byte("1\n"), 0o644)
 	}
 	if err != nil {
-		return fmt.Errorf("save your progress: %w", err)
+		return i18n.Errorf("save your progress: %w", err)
 	}
 	return nil
 }
@@ -86,7 +87,7 @@ func (d Desk) Solve(e *Exercise) error {
 // lay creates the folder of an exercise.
 func (d Desk) lay(e *Exercise) error {
 	if err := os.MkdirAll(d.Root, 0o755); err != nil {
-		return fmt.Errorf("create the folder of the exercises: %w", err)
+		return i18n.Errorf("create the folder of the exercises: %w", err)
 	}
 	return Lay(d.dir(e), e.Start)
 }
@@ -94,11 +95,11 @@ func (d Desk) lay(e *Exercise) error {
 // Lay creates a folder with files atomically.
 func Lay(dir string, files Project) error {
 	if _, err := os.Lstat(dir); !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("create %s: it already exists", dir)
+		return i18n.Errorf("create %s: it already exists", dir)
 	}
 	tmp, err := os.MkdirTemp(filepath.Dir(filepath.Clean(dir)), ".new-*")
 	if err != nil {
-		return fmt.Errorf("create %s: %w", dir, err)
+		return i18n.Errorf("create %s: %w", dir, err)
 	}
 	defer os.RemoveAll(tmp) // after the rename it no longer exists
 	if err = write(tmp, files); err == nil {
@@ -108,7 +109,7 @@ func Lay(dir string, files Project) error {
 		err = os.Rename(tmp, dir)
 	}
 	if err != nil {
-		return fmt.Errorf("create %s: %w", dir, err)
+		return i18n.Errorf("create %s: %w", dir, err)
 	}
 	return nil
 }
@@ -122,7 +123,7 @@ func write(dir string, files Project) error {
 	defer root.Close()
 	for _, name := range Files(files) {
 		if !fs.ValidPath(name) {
-			return fmt.Errorf("%q is outside of the exercise", name)
+			return i18n.Errorf("%q is outside of the exercise", name)
 		}
 		mode := fs.FileMode(0o644)
 		if strings.HasPrefix(files[name], "#!") {

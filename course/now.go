@@ -194,7 +194,7 @@ func wasIn(n Now, a []string) bool {
 
 func happened(n Now, a []string) bool {
 	for e := range n.Run.entries {
-		if e.Kind == trace.Fault && e.Text == a[0] {
+		if e.Kind == trace.Fault && e.Words == faultOf(a[0]) {
 			return true
 		}
 	}

@@ -3,13 +3,13 @@ package course
 import (
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -39,16 +39,16 @@ func promoted(n Now, _ []string) bool {
 	if n.Run.Rollout.State != manager.RolloutDone {
 		return false
 	}
-	begin, promote := scenario.Words(manager.Rollout{}), scenario.Words(manager.PromoteRollout{})
-	done, asked := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words().String(), false
+	begin, promote := operation.Text(manager.Rollout{}), operation.Text(manager.PromoteRollout{})
+	done, asked := manager.RolloutChanged{Rollout: n.Run.Rollout}.Words(), false
 	for e := range n.Run.entries {
 		switch {
 		case e.Kind != trace.Operation:
-		case e.Text == done:
+		case e.Words == done:
 			return asked
-		case strings.HasPrefix(e.Text, begin):
+		case e.Words == begin:
 			asked = false
-		case strings.HasPrefix(e.Text, promote):
+		case e.Words == promote:
 			asked = true
 		}
 	}

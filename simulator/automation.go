@@ -56,8 +56,8 @@ func (w *World) errand(n uint64) {
 		done.Error = i18n.Textf("write %s: %s", e.File, command.ErrForbiddenFile)
 	case e.Kind != manager.CheckFile:
 		w.note(trace.Entry{
-			Kind: trace.Operation,
-			Text: e.Kind + " " + strings.Join(e.To, ", ") + e.File + ": " + e.Text,
+			Kind:  trace.Operation,
+			Words: i18n.Textf("%s %s%s: %s", e.Kind, strings.Join(e.To, ", "), e.File, e.Text),
 		})
 	}
 	w.step(w.clients[0], done)

@@ -1,9 +1,9 @@
 package simulator
 
 import (
-	"errors"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -32,7 +32,7 @@ func (w *World) breakBroker(f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.StartBroker:
 		if !w.stopped {
-			return errors.New("broker start: the broker runs already")
+			return i18n.Errorf("broker start: the broker runs already")
 		}
 		w.startBroker()
 	case fault.StopBroker:
@@ -54,7 +54,7 @@ func (w *World) breakBroker(f fault.Fault) error {
 // again.
 func (w *World) stopBroker(f fault.Fault) error {
 	if w.stopped {
-		return errors.New(f.Fault() + ": the broker is stopped already; broker start ends that")
+		return i18n.Errorf(i18n.Textf("%s: the broker is stopped already; broker start ends that", f.Fault()))
 	}
 	w.stopped = true
 	w.outage++
@@ -65,7 +65,7 @@ func (w *World) stopBroker(f fault.Fault) error {
 // startBroker lets all clients connect to the broker again.
 func (w *World) startBroker() {
 	w.stopped = false
-	w.note(trace.Entry{Kind: trace.Note, Text: "the broker runs again"})
+	w.note(trace.Entry{Kind: trace.Note, Words: "the broker runs again"})
 	w.everywhere(func(c *client) {
 		if !w.severed(c) {
 			w.heal(c)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/bus/memory"
 	"github.com/roboconf/workbench/runtime/fsm"
@@ -149,7 +150,7 @@ func (w *World) publish(c *client, p fsm.Publish) {
 		w.observe(c, p.Msg)
 	}
 	if w.options.Messages {
-		w.note(trace.Entry{Kind: trace.Message, Path: c.path, Text: "sends " + p.Msg.Type + " to " + address(p.To)})
+		w.note(trace.Entry{Kind: trace.Message, Path: c.path, Words: i18n.Textf("sends %s to %s", p.Msg.Type, address(p.To))})
 	}
 	msg := p.Msg
 	if b, is := msg.Body.(*message.AgentHeartbeat); is && w.options.EarlierAgents {
@@ -177,16 +178,16 @@ func (w *World) rewire(m *message.Envelope) *message.Envelope {
 }
 
 // address describes a target in words.
-func address(to message.Target) string {
+func address(to message.Target) i18n.Text {
 	switch to.Kind {
 	case message.ToManager:
 		return "the manager"
 	case message.ToAgent:
-		return to.Path
+		return i18n.Raw(to.Path)
 	case message.ToImporters:
-		return "those that import " + to.Prefix
+		return i18n.Textf("those that import %s", to.Prefix)
 	}
-	return "those that export " + to.Prefix
+	return i18n.Textf("those that export %s", to.Prefix)
 }
 
 func (w *World) wait(c *client, e fsm.Wait) {
@@ -235,7 +236,7 @@ func (w *World) manage(e fsm.Effect) {
 	case manager.AppChanged:
 		w.truth.stale = true
 	case manager.Ponged:
-		w.note(trace.Entry{Kind: trace.Machine, Path: e.Machine, Text: "agent answered"})
+		w.note(trace.Entry{Kind: trace.Machine, Path: e.Machine, Words: "agent answered"})
 	case manager.CreateMachine:
 		w.create(e)
 	case manager.TerminateMachine:
@@ -250,12 +251,12 @@ func (w *World) manage(e fsm.Effect) {
 func (w *World) answer(a manager.Answer) {
 	w.answers[a.ID] = a.Errors
 	for _, err := range a.Errors {
-		w.refuse("", err.Error())
+		w.refuse("", i18n.FromError(err))
 	}
 }
 
 // refuse records that a request is not executed.
-func (w *World) refuse(path, words string) {
+func (w *World) refuse(path string, words i18n.Text) {
 	w.refused++
-	w.note(trace.Entry{Kind: trace.Operation, Path: path, Text: "refused: " + words, Problem: true})
+	w.note(trace.Entry{Kind: trace.Operation, Path: path, Words: i18n.Textf("refused: %s", words), Problem: true})
 }

@@ -1,10 +1,10 @@
 package simulator
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/message"
@@ -16,12 +16,12 @@ import (
 func (w *World) Break(f fault.Fault) error {
 	defer w.checkVisit()
 	w.did(Deed{Fault: f})
-	w.note(trace.Entry{Kind: trace.Fault, Text: f.Fault()})
+	w.note(trace.Entry{Kind: trace.Fault, Words: fault.Words(f)})
 	w.active = w.now
 	switch f := f.(type) {
 	case fault.Stop:
 		if c := w.agents[f.Machine]; c != nil && c.paused {
-			return fmt.Errorf("%s: it stands still; heal it first", f.Fault())
+			return i18n.Errorf("%s: it stands still; heal it first", f.Fault())
 		}
 		return w.onProcess(f, f.Machine, func(c *client) { w.step(c, agent.Stopping{Reason: message.Shutdown}) })
 	case fault.Kill:
@@ -86,7 +86,7 @@ func (w *World) breakLink(f fault.Fault) error {
 		}
 		return w.onMachine(f, f.Machine, w.reset)
 	}
-	return fmt.Errorf("break %T: unknown fault", f)
+	return i18n.Errorf("break %T: unknown fault", f)
 }
 
 // mend removes all faults of a link.
@@ -154,7 +154,7 @@ func (w *World) everywhere(do func(*client)) {
 func (w *World) onMachine(f fault.Fault, path string, do func(*client)) error {
 	c := w.agents[path]
 	if c == nil || c.box.power == gone || c.box.power == asked {
-		return fmt.Errorf("%s: there is no machine at %s now", f.Fault(), path)
+		return i18n.Errorf("%s: there is no machine at %s now", f.Fault(), path)
 	}
 	do(c)
 	return nil
@@ -163,7 +163,7 @@ func (w *World) onMachine(f fault.Fault, path string, do func(*client)) error {
 func (w *World) onInstance(f fault.Fault, path string, do func(*instance)) error {
 	i := w.known(path)
 	if i == nil {
-		return fmt.Errorf("%s: there is no instance %s", f.Fault(), path)
+		return i18n.Errorf("%s: there is no instance %s", f.Fault(), path)
 	}
 	do(i)
 	return nil
@@ -172,7 +172,7 @@ func (w *World) onInstance(f fault.Fault, path string, do func(*instance)) error
 func (w *World) onProcess(f fault.Fault, path string, do func(*client)) error {
 	c := w.agents[path]
 	if c == nil || c.mind == nil {
-		return fmt.Errorf("%s: no agent runs at %s now", f.Fault(), path)
+		return i18n.Errorf("%s: no agent runs at %s now", f.Fault(), path)
 	}
 	do(c)
 	return nil

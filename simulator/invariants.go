@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/simulator/property"
 )
@@ -67,7 +68,7 @@ func (w *World) checkInvariants() {
 		}
 		if a := w.culprit(l.Kind, cause); a != nil {
 			g.broken = fmt.Sprintf("%s breaks %s at %s", a, l.Cite(), cause)
-			w.noteProblem(cause, g.broken)
+			w.noteProblem(cause, i18n.Raw(g.broken))
 		}
 	}
 	for _, p := range g.changes {

@@ -3,6 +3,7 @@ package simulator
 import (
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -166,7 +167,7 @@ func (w *World) arrive(c *client, p posted) {
 // more.
 func (w *World) unroutable(p posted) {
 	if w.options.Messages {
-		w.note(trace.Entry{Kind: trace.Message, Path: p.to.Path, Text: "nobody receives " + p.msg.Type})
+		w.note(trace.Entry{Kind: trace.Message, Path: p.to.Path, Words: i18n.Textf("nobody receives %s", p.msg.Type)})
 	}
 }
 
@@ -224,7 +225,7 @@ func (w *World) deliver(c *client) {
 		w.active = w.now
 	}
 	if w.options.Messages {
-		w.note(trace.Entry{Kind: trace.Message, Path: c.path, Text: "receives " + d.Msg.Type + " from " + d.Msg.From.Scope})
+		w.note(trace.Entry{Kind: trace.Message, Path: c.path, Words: i18n.Textf("receives %s from %s", d.Msg.Type, d.Msg.From.Scope)})
 	}
 	w.step(c, fsm.Delivered{Msg: d.Msg})
 	w.broker.Ack(c.queue)
@@ -244,7 +245,7 @@ func (w *World) connect(c *client, gen uint64) {
 	w.reopen(c)
 	w.met(c)
 	if c.box != nil {
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "agent connected"})
+		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent connected"})
 	}
 	w.step(c, fsm.Connected{})
 }

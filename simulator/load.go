@@ -1,12 +1,11 @@
 package simulator
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/probe"
@@ -45,13 +44,13 @@ type poll struct {
 // Load sets what probes measure from now on.
 func (w *World) Load(s scenario.Load) error {
 	w.did(Deed{Load: s})
-	w.note(trace.Entry{Kind: trace.Operation, Text: s.String()})
+	w.note(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
 	w.active = w.now
 	if s.Shared != "" && w.Graph().Component(s.Shared) == nil {
 		return w.unknownComponent(s.Shared)
 	}
 	if s.Curable && strings.HasPrefix(s.Of, "@") {
-		return errors.New("a restart cures one instance: write its path")
+		return i18n.Errorf("a restart cures one instance: write its path")
 	}
 	for _, l := range w.demands {
 		if l.Of == s.Of && l.Name == s.Name {
@@ -63,7 +62,7 @@ func (w *World) Load(s scenario.Load) error {
 	if !each {
 		i := w.known(s.Of)
 		if i == nil {
-			return errors.New("there is no such instance")
+			return i18n.Errorf("there is no such instance")
 		}
 		component = i.Declared.Component
 	}
@@ -87,9 +86,9 @@ func (w *World) unknownComponent(name string) error {
 		all = append(all, c.Name)
 	}
 	if similar := near.Names(name, all); len(similar) > 0 {
-		return fmt.Errorf("there is no component %s; did you mean %s?", name, strings.Join(similar, " or "))
+		return i18n.Errorf("there is no component %s; did you mean %s?", name, strings.Join(similar, " or "))
 	}
-	return fmt.Errorf("there is no component %s", name)
+	return i18n.Errorf("there is no component %s", name)
 }
 
 func (l *demand) measuredBy(c checks.Check) bool { return c.Quantity() == l.Name }
@@ -97,14 +96,14 @@ func (l *demand) measuredBy(c checks.Check) bool { return c.Quantity() == l.Name
 // unmeasured returns the error for a load that no check of its component measures.
 func unmeasured(l *demand, all []checks.Check) error {
 	if len(all) == 0 {
-		return fmt.Errorf("%s has no probes", l.component)
+		return i18n.Errorf("%s has no probes", l.component)
 	}
 	var quantities []string
 	for _, c := range all {
 		quantities = append(quantities, c.Quantity())
 	}
 	slices.Sort(quantities)
-	return fmt.Errorf("no probe of %s measures %s; they measure %s", l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
+	return i18n.Errorf("no probe of %s measures %s; they measure %s", l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
 }
 
 // watch begins the checks of a demand that do not run yet, and ends those that are not in the probe file any more.
@@ -299,8 +298,8 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	}
 	w.step(c, agent.Checked{Report: report})
 	if before != watch.Raised && !p.of.Fails {
-		word := map[bool]string{true: "begins", false: "ends"}[watch.Raised]
-		w.note(trace.Entry{Kind: trace.Note, Path: i.Path, Text: fmt.Sprintf("%s %s: %s is %s", p.check.Event, word, p.check.Name, m.Value())})
+		format := map[bool]i18n.Text{true: "%s begins: %s is %s", false: "%s ends: %s is %s"}[watch.Raised]
+		w.note(trace.Entry{Kind: trace.Note, Path: i.Path, Words: i18n.Textf(format, p.check.Event, p.check.Name, m.Value())})
 	}
 	if raised {
 		w.step(c, agent.Probed{Path: i.Path, Handler: p.check.Handler, Event: e.Name, Info: e.Info, Value: e.Value, Once: p.check.OnChange})

@@ -67,9 +67,9 @@ func (w *World) target(c *client, act profile.Act, k kind, arg uint64) {
 	w.at(c, k, took, arg)
 }
 
-func words(r profile.Rule, otherwise string) string {
+func words(r profile.Rule, otherwise i18n.Text) i18n.Text {
 	if r.Message != "" {
-		return r.Message
+		return i18n.Raw(r.Message)
 	}
 	return otherwise
 }
@@ -142,8 +142,8 @@ func (w *World) made(c *client, fails bool) {
 	if fails || w.baseless(c) {
 		c.box.power = gone
 		text := words(w.rule(c, profile.Create), "the target could not create the machine")
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "not created: " + text, Problem: true})
-		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: i18n.Pending(text)})
+		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("not created: %s", text), Problem: true})
+		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 		return
 	}
 	c.box.address = w.nextAddress()
@@ -153,7 +153,7 @@ func (w *World) made(c *client, fails bool) {
 	if i := w.known(c.path); i != nil {
 		c.box.component = i.Declared.Component
 	}
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "created, " + c.box.address})
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("created, %s", c.box.address)})
 	w.target(c, profile.Configure, onConfigured, 0)
 	w.switchOn(c)
 	w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, MachineID: c.box.id})
@@ -181,12 +181,12 @@ func (w *World) configured(c *client, fails bool) {
 	if c.box.power == gone {
 		return
 	}
-	text := ""
+	var text i18n.Text
 	if fails {
 		text = words(w.rule(c, profile.Configure), "the target could not configure the machine")
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "not configured: " + text, Problem: true})
+		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("not configured: %s", text), Problem: true})
 	}
-	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: i18n.Pending(text)})
+	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 }
 
 // boot starts the agent of a machine. A machine that fails to boot sends nothing, so its manager waits for a heartbeat.
@@ -197,7 +197,7 @@ func (w *World) boot(c *client, life uint64, fails bool) {
 	}
 	if fails {
 		b.power = off
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "does not boot", Problem: true})
+		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "does not boot", Problem: true})
 		return
 	}
 	if b.evicted { // its agent was killed first
@@ -215,7 +215,7 @@ func (w *World) boot(c *client, life uint64, fails bool) {
 	}, b.journal)
 	c.mind = c.agent
 	c.link.connected = false
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "agent started"})
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent started"})
 	w.apply(c, c.agent.Start(w.clock()))
 	w.reopen(c)
 	w.join(c)
@@ -227,7 +227,7 @@ func (w *World) exit(c *client) {
 	if c.box.journal.Empty() {
 		c.box.journal = nil
 	}
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "agent ended"})
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent ended"})
 	if c.end(); c.box.evicted {
 		w.wipe(c)
 	}
@@ -299,13 +299,13 @@ func (w *World) Usages() []Usage {
 func (w *World) terminated(c *client, fails bool) {
 	if fails && c.box.power != gone {
 		text := words(w.rule(c, profile.Terminate), "the target could not terminate the machine")
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "not terminated: " + text, Problem: true})
-		w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen, Error: i18n.Pending(text)})
+		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("not terminated: %s", text), Problem: true})
+		w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 		return
 	}
 	w.raze(c)
 	w.broker.Delete(c.queue)
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "terminated"})
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "terminated"})
 	w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen})
 }
 

@@ -3,6 +3,7 @@ package simulator
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -161,7 +162,7 @@ func (w *World) observe(c *client, m *message.Envelope) {
 		}
 	case *message.RequestResult:
 		if b.Outcome == message.Rejected {
-			w.refuse(b.Path, b.Reason)
+			w.refuse(b.Path, b.Words())
 		}
 	}
 }
@@ -205,7 +206,7 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	}
 	c.box.touched = append(c.box.touched, i)
 	if k := b.Why.Kind; k == message.WhyNeedsRestart || k == message.WhyRestarting || k == message.WhyRestarted {
-		w.note(trace.Entry{Kind: trace.Note, Path: b.Path, Text: b.Why.String()})
+		w.note(trace.Entry{Kind: trace.Note, Path: b.Path, Words: b.Why.Words()})
 	}
 	if i.Machine || i.State == b.Status {
 		return
@@ -217,7 +218,7 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		w.restarted(b.Path)
 		w.recordSurge(c, i)
 	}
-	e := trace.Entry{Kind: trace.State, Path: b.Path, From: i.State.String(), To: b.Status.String(), Text: b.Why.String()}
+	e := trace.Entry{Kind: trace.State, Path: b.Path, From: i.State.String(), To: b.Status.String(), Words: b.Why.Words()}
 	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
 		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
 	w.note(e)
@@ -244,14 +245,14 @@ func (w *World) changed(e manager.Changed) {
 	}
 	i := w.known(e.Path)
 	if i != nil && i.Machine && e.From == e.To && e.Cause != "" {
-		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Text: e.Cause.String(), Problem: true})
+		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Words: e.Cause, Problem: true})
 		return
 	}
 	if i == nil || !i.Machine && (e.To != lifecycle.NotDeployed || w.owned(&i.Instance)) || i.State == e.To {
 		return
 	}
 	w.note(trace.Entry{
-		Kind: trace.State, Path: e.Path, From: i.State.String(), To: e.To.String(), Text: e.Reason().String(),
+		Kind: trace.State, Path: e.Path, From: i.State.String(), To: e.To.String(), Words: e.Reason(),
 		Problem: e.To == lifecycle.Problem || e.Failure != nil,
 	})
 	i.State = e.To
@@ -260,12 +261,12 @@ func (w *World) changed(e manager.Changed) {
 		i.Address = c.box.address
 	}
 	if e.To == lifecycle.NotDeployed {
-		w.bury(&i.Instance, e.Reason().String())
+		w.bury(&i.Instance, e.Reason())
 	}
 }
 
 // bury marks instances on a lost machine as not deployed, including changes that its agent could not send any more.
-func (w *World) bury(i *property.Instance, cause string) {
+func (w *World) bury(i *property.Instance, cause i18n.Text) {
 	i.Imports, i.Kept = nil, nil
 	for _, child := range i.Children {
 		if child.Machine || w.owned(child) {
@@ -273,7 +274,7 @@ func (w *World) bury(i *property.Instance, cause string) {
 		}
 		if child.State != lifecycle.NotDeployed {
 			w.note(trace.Entry{
-				Kind: trace.State, Path: child.Path, From: child.State.String(), To: lifecycle.NotDeployed.String(), Text: cause,
+				Kind: trace.State, Path: child.Path, From: child.State.String(), To: lifecycle.NotDeployed.String(), Words: cause,
 			})
 		}
 		child.State = lifecycle.NotDeployed
@@ -282,7 +283,7 @@ func (w *World) bury(i *property.Instance, cause string) {
 }
 
 func (w *World) appeared(e manager.Changed) {
-	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Text: e.Reason().String()}
+	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Words: e.Reason()}
 	if e.Removed {
 		w.audit.growth.remove(e.Path)
 		entry.From, entry.To = e.From.String(), ""
@@ -335,7 +336,7 @@ func (w *World) failed(b property.Broken) {
 	if key := b.String(); !w.truth.told[key] {
 		w.truth.told[key] = true
 		w.broken = append(w.broken, b)
-		w.note(trace.Entry{Kind: trace.Note, Path: b.Path, Text: "broken: " + b.Property + ": " + b.Text, Problem: true})
+		w.note(trace.Entry{Kind: trace.Note, Path: b.Path, Words: i18n.Textf("broken: %s: %s", b.Property, b.Text), Problem: true})
 	}
 }
 

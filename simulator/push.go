@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -38,12 +39,12 @@ func madeUpRecipe(component string, version int) manager.Recipe {
 
 // push begins the rollout of a release in which the recipe of a component differs, as the rollout file says.
 func (w *World) push(s scenario.Push) error {
-	w.note(trace.Entry{Kind: trace.Operation, Text: s.String()})
+	w.note(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
 	switch c := w.Graph().Component(s.Component); {
 	case c == nil:
 		return w.unknownComponent(s.Component)
 	case w.Graph().IsMachine(c):
-		return fmt.Errorf("%s is a machine, which has no recipe", s.Component)
+		return i18n.Errorf("%s is a machine, which has no recipe", s.Component)
 	}
 	have := plan.Have{
 		Descriptor: w.files.Descriptor, Files: w.files.Instances, Scripts: w.files.Scripts,
@@ -55,7 +56,7 @@ func (w *World) push(s scenario.Push) error {
 	recipes = append(recipes, madeUpRecipe(s.Component, w.asked))
 	p := plan.Make(plan.Want{App: w.files, Recipes: recipes, Start: true, Restart: true}, have)
 	if p.Conflict != nil {
-		return errors.New(p.Conflict.Headline().String())
+		return i18n.Errorf(p.Conflict.Headline())
 	}
 	w.audit.surge = p.Surge
 	r := p.Rollout()

@@ -2,7 +2,6 @@ package simulator
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -61,7 +60,7 @@ func (w *World) begin(c *client, r agent.Run) {
 	case r.NoRestart:
 		run.needsRestart, took = true, 0
 	default:
-		took, text = w.restart(c, i, r.View), strings.TrimPrefix(text+"; its process restarts", "; ")
+		took, text = w.restart(c, i, r.View), i18n.Join("; ", text, "its process restarts")
 	}
 	w.noteBegin(run, took, text)
 	if r.Op == lifecycle.Start && i.Service {
@@ -111,9 +110,9 @@ func (w *World) slowed(c *client, i *instance, took time.Duration) time.Duration
 	return took
 }
 
-func (w *World) noteBegin(r running, took time.Duration, text string) {
+func (w *World) noteBegin(r running, took time.Duration, text i18n.Text) {
 	if took > 0 {
-		w.note(trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Began, Text: text})
+		w.note(trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Began, Words: text})
 	}
 }
 
@@ -168,14 +167,14 @@ func (w *World) readiness(r agent.Run) {
 }
 
 // about describes the change that causes an update.
-func about(r agent.Run) string {
+func about(r agent.Run) i18n.Text {
 	switch {
 	case r.Change == nil:
 		return ""
 	case r.Change.Status == lifecycle.DeployedStopped:
-		return r.Change.Prefix + " disappeared, from " + r.Change.Path
+		return i18n.Textf("%s disappeared, from %s", r.Change.Prefix, r.Change.Path)
 	}
-	return r.Change.Prefix + " appeared or changed, from " + r.Change.Path
+	return i18n.Textf("%s appeared or changed, from %s", r.Change.Prefix, r.Change.Path)
 }
 
 // ended ends the recipe of an agent.
@@ -197,11 +196,11 @@ func (w *World) ended(c *client, arg uint64) {
 	}
 	exit, reason := r.result()
 	w.noteEnd(r, exit, reason)
-	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: i18n.Pending(reason), Took: w.now - r.began, NeedsRestart: r.needsRestart})
+	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: reason, Took: w.now - r.began, NeedsRestart: r.needsRestart})
 }
 
 // result returns the exit code of a recipe, and the reason of a failure.
-func (r running) result() (exit int, reason string) {
+func (r running) result() (exit int, reason i18n.Text) {
 	if !r.fails {
 		return 0, ""
 	}
@@ -209,16 +208,16 @@ func (r running) result() (exit int, reason string) {
 }
 
 // noteEnd adds the end of a recipe to the trace.
-func (w *World) noteEnd(r running, exit int, reason string) {
+func (w *World) noteEnd(r running, exit int, reason i18n.Text) {
 	took := w.now - r.began
 	e := trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Ended}
 	switch {
 	case exit != 0:
 		e.To, e.Problem = trace.Failed, true
-		e.Text = fmt.Sprintf("exit code %d after %s: %s", exit, took, reason)
+		e.Words = i18n.Textf("exit code %d after %s: %s", exit, took, reason)
 		w.note(e)
 	case took > 0:
-		e.Text = "after " + took.String()
+		e.Words = i18n.Textf("after %s", took.String())
 		w.note(e)
 	}
 }

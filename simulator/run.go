@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -192,7 +193,7 @@ func (t *scenarioRun) settle(last time.Duration) {
 
 func (t *scenarioRun) fails(a scenario.Act, words string) {
 	t.failed = append(t.failed, fmt.Sprintf("line %d: %s: %s", a.Line, a.Step, words))
-	t.note(trace.Entry{Kind: trace.Note, Text: a.Step.String() + ": " + words, Problem: true})
+	t.note(trace.Entry{Kind: trace.Note, Words: i18n.Textf("%s: %s", a.Step.String(), words), Problem: true})
 }
 
 // expect checks an expectation of a scenario. It returns "" if it is met, else what is wrong.

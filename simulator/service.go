@@ -2,7 +2,6 @@ package simulator
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
@@ -21,7 +20,7 @@ type service struct {
 	due     time.Duration // when that start ends
 	state   agent.ServiceState
 	exit    int
-	reason  string
+	reason  i18n.Text
 	watched bool // the present agent process started or adopted it
 
 	reported   agent.ServiceState // to that agent process
@@ -104,7 +103,7 @@ func (w *World) serviceDue(c *client, serial uint64) {
 	if !s.alive() {
 		c.box.removeService(s.start.path)
 	}
-	w.step(c, agent.ServiceChanged{Path: s.start.path, State: s.state, ExitCode: s.exit, Error: i18n.Pending(s.reason)})
+	w.step(c, agent.ServiceChanged{Path: s.start.path, State: s.state, ExitCode: s.exit, Error: s.reason})
 }
 
 // crashService kills the process of an instance.
@@ -116,7 +115,7 @@ func (w *World) crashService(f fault.Crash, i *instance) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s: no service runs at %s now", f.Fault(), i.Path)
+	return i18n.Errorf("%s: no service runs at %s now", f.Fault(), i.Path)
 }
 
 // checkProcess checks a recipe against the process that its instance has.

@@ -8,12 +8,14 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/bus/memory"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/property"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -151,7 +153,7 @@ func (w *World) Events() int { return w.steps }
 // Do sends an operation to the manager at the current virtual time and returns its id. The trace shows the result.
 func (w *World) Do(op manager.Op) string {
 	w.did(Deed{Op: op})
-	w.note(trace.Entry{Kind: trace.Operation, Text: scenario.Words(op)})
+	w.note(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
 	id := w.ask(op)
 	if len(w.answers[id]) > 0 {
 		return id
@@ -364,8 +366,8 @@ func (w *World) handle(e event) {
 	}
 }
 
-func (w *World) noteProblem(path, text string) {
-	w.note(trace.Entry{Kind: trace.Note, Path: path, Text: text, Problem: true})
+func (w *World) noteProblem(path string, text i18n.Text) {
+	w.note(trace.Entry{Kind: trace.Note, Path: path, Words: text, Problem: true})
 }
 
 func (w *World) note(e trace.Entry) {

@@ -3,6 +3,7 @@ package simulator
 import (
 	"fmt"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -41,7 +42,7 @@ func (w *World) wipe(c *client) {
 	}
 	b.journal, b.epoch, b.evicted, b.touched, b.address = nil, "", false, nil, w.nextAddress()
 	b.boots++
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "starts with an empty disk, " + b.address})
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("starts with an empty disk, %s", b.address)})
 	if i := w.known(c.path); i != nil {
 		i.Address = b.address
 		resetWeights(&i.Instance)
@@ -76,7 +77,7 @@ func (w *World) rejoin(c *client) {
 		w.dropFormer(c)
 		return
 	}
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Text: "the replaced agent is back"})
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "the replaced agent is back"})
 	if c.displaced = true; c.mind != nil && c.link.connected {
 		w.lost(c, "another agent has the queue")
 	}
@@ -110,12 +111,12 @@ func (w *World) applyFormer(f *client, effects []fsm.Effect) {
 			if f.agent.IsReplaced() && e.Op != lifecycle.Stop {
 				w.fail("a replaced agent only stops", e.View.Path, "runs "+e.Op.String())
 			}
-			text := fmt.Sprintf("the replaced agent runs %s of %s", e.Op, e.View.Path)
-			w.note(trace.Entry{Kind: trace.Machine, Path: f.path, Text: text})
+			text := i18n.Textf("the replaced agent runs %s of %s", e.Op, e.View.Path)
+			w.note(trace.Entry{Kind: trace.Machine, Path: f.path, Words: text})
 			f.run = running{id: e.ID, began: w.now}
 			w.endIn(f, 0)
 		case agent.Exit:
-			w.note(trace.Entry{Kind: trace.Machine, Path: f.path, Text: "the replaced agent ended"})
+			w.note(trace.Entry{Kind: trace.Machine, Path: f.path, Words: "the replaced agent ended"})
 			f.end()
 			w.at(f, onTerminated, 0, 0)
 		}

@@ -2,10 +2,10 @@ package player
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -28,7 +28,7 @@ func ReadProfile(dir string) (*profile.Profile, error) {
 	file := filepath.Join(dir, ".roboconf", "profile")
 	text, _, err := textfile.ReadFile(file)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read how long recipes last: %w", err)
+		return nil, i18n.Errorf("read how long recipes last: %w", err)
 	}
 	return profile.Parse(file, text)
 }

@@ -1,9 +1,7 @@
 package player
 
 import (
-	"errors"
-	"fmt"
-
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator/scenario"
@@ -17,13 +15,13 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 	case scenario.ExpectGone:
 		return func() error {
 			if _, there := p.status(s.Path); there {
-				return errors.New("it is still there")
+				return i18n.Errorf("it is still there")
 			}
 			return nil
 		}, nil
 	case scenario.ExpectRuns:
 		if s.Op == lifecycle.Update || s.Op == lifecycle.Initialize {
-			return nil, errors.New("a manager does not hear of that: only the simulation can count it")
+			return nil, i18n.Errorf("a manager does not hear of that: only the simulation can count it")
 		}
 		return func() error { return p.ran(s) }, nil
 	case scenario.ExpectImports:
@@ -31,25 +29,25 @@ func (p *play) expectation(s scenario.Step) (check func() error, err error) {
 	case scenario.ExpectQuiet:
 		return func() error {
 			if n := p.count(func() int { return p.moves }); n > 0 {
-				return final{fmt.Errorf("there were %d moves", n)}
+				return final{i18n.Errorf("there were %d moves", n)}
 			}
 			return nil
 		}, nil
 	case scenario.ExpectSteady:
-		return nil, errors.New("it needs a load that stays the same: only a simulation can set one")
+		return nil, i18n.Errorf("it needs a load that stays the same: only a simulation can set one")
 	case scenario.ExpectBounded, scenario.ExpectRecovered, scenario.ExpectInvariants, scenario.ExpectData:
-		return nil, errors.New("only a simulation follows what rules and jobs cause")
+		return nil, i18n.Errorf("only a simulation follows what rules and jobs cause")
 	case scenario.ExpectAtLeast:
 		return func() error { return p.hasAtLeast(s) }, nil
 	case scenario.ExpectRefused:
 		return func() error {
 			if p.count(func() int { return p.refused }) == 0 {
-				return errors.New("nothing was refused")
+				return i18n.Errorf("nothing was refused")
 			}
 			return nil
 		}, nil
 	}
-	return nil, fmt.Errorf("%T is no step that is known here", s)
+	return nil, i18n.Errorf("%T is no step that is known here", s)
 }
 
 func (p *play) count(what func() int) int {
@@ -70,9 +68,9 @@ func (p *play) status(path string) (manager.Status, bool) {
 func (p *play) inState(s scenario.Expect) error {
 	switch st, there := p.status(s.Path); {
 	case !there:
-		return errors.New("there is no such instance")
+		return i18n.Errorf("there is no such instance")
 	case st.State != s.State:
-		return fmt.Errorf("it is %s", st.State.Word())
+		return i18n.Errorf("it is %s", st.State.Word())
 	}
 	return nil
 }
@@ -85,7 +83,7 @@ func (p *play) hasAtLeast(s scenario.ExpectAtLeast) error {
 		}
 	}
 	if n < s.Count {
-		return fmt.Errorf("%d are started", n)
+		return i18n.Errorf("%d are started", n)
 	}
 	return nil
 }
@@ -93,9 +91,9 @@ func (p *play) hasAtLeast(s scenario.ExpectAtLeast) error {
 func (p *play) ran(s scenario.ExpectRuns) error {
 	switch n := p.count(func() int { return p.runs[run{s.Path, s.Op}] }); {
 	case n > s.Times:
-		return final{fmt.Errorf("it ran %d times", n)}
+		return final{i18n.Errorf("it ran %d times", n)}
 	case n < s.Times:
-		return fmt.Errorf("it ran %d times", n)
+		return i18n.Errorf("it ran %d times", n)
 	}
 	return nil
 }
@@ -103,7 +101,7 @@ func (p *play) ran(s scenario.ExpectRuns) error {
 func (p *play) hasImports(s scenario.ExpectImports) error {
 	st, there := p.status(s.Path)
 	if !there {
-		return errors.New("there is no such instance")
+		return i18n.Errorf("there is no such instance")
 	}
 	n := 0
 	for _, i := range st.Imports {
@@ -112,7 +110,7 @@ func (p *play) hasImports(s scenario.ExpectImports) error {
 		}
 	}
 	if n != s.Count {
-		return fmt.Errorf("it holds %d", n)
+		return i18n.Errorf("it holds %d", n)
 	}
 	return nil
 }

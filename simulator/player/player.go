@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -153,9 +154,9 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 		p.resetCounts()
 		return p.app.Break(ctx, s.Fault)
 	case scenario.Load:
-		return errors.New("probes measure the real load: only a simulation can set it")
+		return i18n.Errorf("probes measure the real load: only a simulation can set it")
 	case scenario.Push:
-		return errors.New("only a simulation can make up a release: use roboconf up or push")
+		return i18n.Errorf("only a simulation can make up a release: use roboconf up or push")
 	case scenario.Run:
 		wait := time.NewTimer(s.For)
 		defer wait.Stop()
@@ -194,7 +195,7 @@ func (p *play) eventually(ctx context.Context, limit time.Duration, check func()
 			return err
 		}
 		if !time.Now().Before(end) {
-			return fmt.Errorf("%w, after %s", err, limit)
+			return i18n.Errorf("%w, after %s", err, limit)
 		}
 		select {
 		case <-tick.C:
@@ -210,7 +211,7 @@ func (p *play) upToDate() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.seen < now {
-		return errors.New("it is not known yet")
+		return i18n.Errorf("it is not known yet")
 	}
 	return nil
 }
@@ -219,7 +220,7 @@ func (p *play) upToDate() error {
 func (p *play) notSettled(since time.Time) error {
 	if b := p.app.Barrier(); b.Progresses() && b.Path != "" { // without a path, a rollout may wait at a gate
 		p.noteActivity()
-		return fmt.Errorf("%s is %s", b.Path, b.Cause)
+		return i18n.Errorf("%s is %s", b.Path, b.Cause)
 	}
 	unnoticed := p.app.Unnoticed()
 	p.mu.Lock()
@@ -230,7 +231,7 @@ func (p *play) notSettled(since time.Time) error {
 		}
 	}
 	if time.Since(since) < p.o.Quiet {
-		return errors.New("it does not come to rest")
+		return i18n.Errorf("it does not come to rest")
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -97,6 +98,20 @@ func words(s Step) string {
 	}
 	return text
 }
+
+// Describe returns an operation, a fault, a load or a push as a text that can be translated.
+func Describe(s Step) i18n.Text {
+	switch s := s.(type) {
+	case Do:
+		return operation.Text(s.Op)
+	case Break:
+		return fault.Words(s.Fault)
+	}
+	return cmp.Or(others().Text(s), i18n.Raw(s.String()))
+}
+
+// Formats returns those of Describe for the steps that are neither an operation nor a fault.
+func Formats() []i18n.Text { return others().Formats() }
 
 // readStep reads a line without comment.
 func readStep(text string) (Step, error) {

@@ -3,6 +3,7 @@ package trace
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
@@ -90,13 +92,13 @@ func (t *Trace) WriteText(w io.Writer) error {
 
 // entryJSON is the JSON form of an entry.
 type entryJSON struct {
-	Ms      int64  `json:"ms"`
-	Kind    string `json:"kind"`
-	Path    string `json:"path,omitempty"`
-	From    string `json:"from,omitempty"`
-	To      string `json:"to,omitempty"`
-	Text    string `json:"text,omitempty"`
-	Problem bool   `json:"problem,omitempty"`
+	Ms      int64     `json:"ms"`
+	Kind    string    `json:"kind"`
+	Path    string    `json:"path,omitempty"`
+	From    string    `json:"from,omitempty"`
+	To      string    `json:"to,omitempty"`
+	Text    i18n.Text `json:"text,omitempty"`
+	Problem bool      `json:"problem,omitempty"`
 }
 
 // MarshalJSON returns an entry as written by WriteJSON.
@@ -105,16 +107,19 @@ func (e Entry) MarshalJSON() ([]byte, error) {
 }
 
 func (e Entry) json() entryJSON {
-	return entryJSON{e.At.Milliseconds(), e.Kind, e.Path, e.From, e.To, e.Text, e.Problem}
+	return entryJSON{e.At.Milliseconds(), e.Kind, e.Path, e.From, e.To, cmp.Or(e.Words, i18n.Raw(e.Text)), e.Problem}
 }
 
 // UnmarshalJSON reads the result of MarshalJSON. The number of an entry is its position in the trace.
 func (e *Entry) UnmarshalJSON(data []byte) error {
 	var j entryJSON
-	if err := json.Unmarshal(data, &j); err != nil {
+	if err := i18n.Unmarshal(data, &j); err != nil {
 		return err
 	}
-	*e = Entry{At: time.Duration(j.Ms) * time.Millisecond, Kind: j.Kind, Path: j.Path, From: j.From, To: j.To, Text: j.Text, Problem: j.Problem}
+	*e = Entry{
+		At: time.Duration(j.Ms) * time.Millisecond, Kind: j.Kind, Path: j.Path, From: j.From, To: j.To,
+		Text: j.Text.String(), Words: j.Text, Problem: j.Problem,
+	}
 	return nil
 }
 
@@ -123,6 +128,9 @@ const format = 1
 
 // Encoder writes the file format: one JSON object per line and entry.
 type Encoder struct {
+	// Texts adds the values of the texts, so that a reader can translate them.
+	Texts bool
+
 	lines *json.Encoder
 	begun bool
 }
@@ -136,23 +144,39 @@ func NewEncoder(w io.Writer) *Encoder {
 
 // Encode writes the next entry.
 func (w *Encoder) Encode(e Entry) error {
-	if w.begun {
+	line := lineJSON{entryJSON: e.json()}
+	if !w.begun {
+		w.begun, line.Format = true, format
+	}
+	if !w.Texts && line.Format == 0 {
 		return w.lines.Encode(e)
 	}
-	w.begun = true
-	return w.lines.Encode(firstJSON{e.json(), format})
+	if !w.Texts {
+		return w.lines.Encode(line)
+	}
+	data, err := i18n.Marshal(line)
+	if err != nil {
+		return err
+	}
+	return w.lines.Encode(json.RawMessage(data))
 }
 
-// firstJSON is the first line of a file.
-type firstJSON struct {
+// lineJSON is a line of a file.
+type lineJSON struct {
 	entryJSON
-	Format int `json:"format"`
+	Format int `json:"format,omitempty"`
 }
 
 // WriteJSON writes one JSON object for each entry, one on each line.
-func (t *Trace) WriteJSON(w io.Writer) error {
+func (t *Trace) WriteJSON(w io.Writer) error { return t.writeJSON(w, false) }
+
+// WriteTranslatable is WriteJSON with Encoder.Texts.
+func (t *Trace) WriteTranslatable(w io.Writer) error { return t.writeJSON(w, true) }
+
+func (t *Trace) writeJSON(w io.Writer, texts bool) error {
 	out := bufio.NewWriter(w)
 	lines := NewEncoder(out)
+	lines.Texts = texts
 	for e := range t.Since(0) {
 		if err := lines.Encode(e); err != nil {
 			return fmt.Errorf("write trace: %w", err)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -30,18 +31,21 @@ type Added struct{ Parent, Component, Name string }
 type Loosened struct{ Component, Prefix string }
 
 // String returns the change as lines of a scenario.
-func (c Change) String() string {
+func (c Change) String() string { return c.Words().String() }
+
+// Words describes the change.
+func (c Change) Words() i18n.Text {
 	if c.Added != nil {
-		return "add " + c.Added.Parent + "/" + c.Added.Name + " as " + c.Added.Component
+		return i18n.Textf("add %s/%s as %s", c.Added.Parent, c.Added.Name, c.Added.Component)
 	}
 	if c.Loosened != nil {
-		return "make the import of " + c.Loosened.Prefix + " by " + c.Loosened.Component + " optional"
+		return i18n.Textf("make the import of %s by %s optional", c.Loosened.Prefix, c.Loosened.Component)
 	}
-	var all []string
+	var all []i18n.Text
 	for _, s := range c.Steps {
-		all = append(all, s.String())
+		all = append(all, scenario.Describe(s))
 	}
-	return strings.Join(all, ", ")
+	return i18n.Join(", ", all...)
 }
 
 // Cure is a list of changes after which an instance starts, found by simulation.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -13,7 +14,7 @@ import (
 // The answer as JSON.
 type (
 	OutcomeJSON struct {
-		Refused string        `json:"refused,omitempty"`
+		Refused i18n.Text     `json:"refused,omitempty"`
 		Started int           `json:"started"`
 		Of      int           `json:"of"`
 		Lasts   string        `json:"lasts"`
@@ -21,9 +22,9 @@ type (
 		Visitor *visit.Result `json:"visitor,omitempty"`
 	}
 	effectJSON struct {
-		Path   string `json:"path"`
-		State  string `json:"state"`
-		Effect string `json:"effect"`
+		Path   string    `json:"path"`
+		State  string    `json:"state"`
+		Effect i18n.Text `json:"effect"`
 	}
 )
 

@@ -2,11 +2,11 @@
 package whatif
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/visit"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -57,43 +57,43 @@ type Effect struct {
 	// Away is when the instance left the state that it would have without the change. Back is when it reached it again
 	// (Recovers), or when it was started (Starts, Comes).
 	Away, Back time.Duration
-	Reason     string // why it left that state
-	Restarts   bool   // of Hears: an update replaces its process
+	Reason     i18n.Text // why it left that state
+	Restarts   bool      // of Hears: an update replaces its process
 }
 
 // Text describes the effect. span formats a duration.
-func (e Effect) Text(span func(time.Duration) string) string {
+func (e Effect) Text(span func(time.Duration) string) i18n.Text {
 	switch e.Kind {
 	case Lost:
-		return "is lost: " + e.Reason
+		return i18n.Textf("is lost: %s", e.Reason)
 	case Waits:
-		return fmt.Sprintf("stops after %s: %s", span(e.Away), e.Reason)
+		return i18n.Textf("stops after %s: %s", span(e.Away), e.Reason)
 	case Misled:
-		return "uses outdated imports: " + e.Reason
+		return i18n.Textf("uses outdated imports: %s", e.Reason)
 	case Goes:
-		return fmt.Sprintf("is undeployed after %s, then removed", span(e.Away))
+		return i18n.Textf("is undeployed after %s, then removed", span(e.Away))
 	case Recovers:
-		return fmt.Sprintf("is away for %s, back after %s", span(e.Back-e.Away), span(e.Back))
+		return i18n.Textf("is away for %s, back after %s", span(e.Back-e.Away), span(e.Back))
 	case Starts:
-		return fmt.Sprintf("is started after %s", span(e.Back))
+		return i18n.Textf("is started after %s", span(e.Back))
 	case Comes:
 		if e.To != lifecycle.DeployedStarted {
-			return fmt.Sprintf("is new, and %s", e.To.Word())
+			return i18n.Textf("is new, and %s", e.To)
 		}
-		return fmt.Sprintf("is new, started after %s", span(e.Back))
+		return i18n.Textf("is new, started after %s", span(e.Back))
 	case Hears:
 		if e.Restarts {
-			return fmt.Sprintf("restarts with changed imports after %s", span(e.Away))
+			return i18n.Textf("restarts with changed imports after %s", span(e.Away))
 		}
-		return fmt.Sprintf("keeps running, and is updated after %s", span(e.Away))
+		return i18n.Textf("keeps running, and is updated after %s", span(e.Away))
 	}
 	if e.To == lifecycle.Problem {
-		return fmt.Sprintf("is lost after %s: %s", span(e.Away), e.Reason)
+		return i18n.Textf("is lost after %s: %s", span(e.Away), e.Reason)
 	}
 	if e.Reason == "" {
-		return fmt.Sprintf("is %s after %s", e.To.Word(), span(e.Away))
+		return i18n.Textf("is %s after %s", e.To, span(e.Away))
 	}
-	return fmt.Sprintf("is %s after %s: %s", e.To.Word(), span(e.Away), e.Reason)
+	return i18n.Textf("is %s after %s: %s", e.To, span(e.Away), e.Reason)
 }
 
 // Outcome is the result of a change.
@@ -102,7 +102,7 @@ type Outcome struct {
 	Effects  []Effect // the most serious first, then in the order of the instances
 	Lasts    time.Duration
 	Settled  bool
-	Refused  string        // why the change was refused; there are no effects then
+	Refused  i18n.Text     // why the change was refused; there are no effects then
 	Started  int           // instances that are started at the end
 	Of       int           // instances at the end
 	Visitor  *visit.Result // nil if the application has no port
@@ -123,7 +123,7 @@ func Do(w World, steps []scenario.Step) error {
 				return err
 			}
 		case scenario.Push:
-			return fmt.Errorf("%s: this step is for scenarios; roboconf plan simulates a push", s)
+			return i18n.Errorf("%s: this step is for scenarios; roboconf plan simulates a push", s)
 		}
 	}
 	return nil
@@ -138,7 +138,7 @@ func Try(without, with World, change []scenario.Step) Outcome {
 	o := Outcome{OfBefore: before, Settled: with.Settle(at + Longest)}
 	without.Settle(at + Longest)
 	if o.Refused = refusal(with.Trace(), from); err != nil {
-		o.Refused = err.Error()
+		o.Refused = i18n.FromError(err)
 	}
 	if o.Refused != "" {
 		return o
@@ -187,14 +187,14 @@ func silenced(without, with []manager.Status) map[string]Effect {
 		case s.Machine && s.State == lifecycle.Problem && !known[s.Path]:
 			machine = s.Path
 		case machine != "" && s.State == lifecycle.DeployedStarted:
-			list[s.Path] = Effect{Kind: Lost, To: s.State, Reason: "its machine " + machine + " does not answer"}
+			list[s.Path] = Effect{Kind: Lost, To: s.State, Reason: i18n.Textf("its machine %s does not answer", machine)}
 		}
 	}
 	for _, s := range with {
 		for _, i := range s.Imports {
 			_, told := list[s.Path]
 			if from, some := list[i.Path]; some && from.Kind == Lost && !told && s.State == lifecycle.DeployedStarted {
-				list[s.Path] = Effect{Kind: Misled, To: s.State, Reason: "it still uses " + i.Path}
+				list[s.Path] = Effect{Kind: Misled, To: s.State, Reason: i18n.Textf("it still uses %s", i.Path)}
 			}
 		}
 	}
@@ -203,10 +203,10 @@ func silenced(without, with []manager.Status) map[string]Effect {
 
 // refusal returns why an operation was refused since an entry; "" if none was. A command that a rule or a job ran in vain is a
 // consequence of the change, not its refusal.
-func refusal(t *trace.Trace, from int) string {
+func refusal(t *trace.Trace, from int) i18n.Text {
 	for e := range t.Since(from) {
 		if e.Kind == trace.Operation && e.Problem && (e.Run.Origin == "" || e.Run.Origin == manager.FromUser.String()) {
-			return e.Text
+			return e.Words
 		}
 	}
 	return ""
@@ -280,7 +280,7 @@ func effect(had, has *life) (Effect, bool) {
 	}
 	e := Effect{To: has.state, Back: has.last}
 	if n < len(has.moves) {
-		e.Away, e.Reason = has.moves[n].At, has.moves[n].Text
+		e.Away, e.Reason = has.moves[n].At, has.moves[n].Words
 	}
 	started := lifecycle.DeployedStarted
 	switch {
@@ -293,7 +293,7 @@ func effect(had, has *life) (Effect, bool) {
 		e.Kind = Starts
 	case has.state == lifecycle.Unresolved, has.state == lifecycle.WaitingForAncestor:
 		e.Kind = Waits
-		e.Reason = has.moves[len(has.moves)-1].Text
+		e.Reason = has.moves[len(has.moves)-1].Words
 	case had.state == started:
 		e.Kind = Stops
 	default:

@@ -57,7 +57,7 @@ func told(o Outcome) string {
 	for _, e := range o.Effects {
 		fmt.Fprintf(&b, "%s %s %s\n", kinds[e.Kind], e.Path, e.To.Word())
 	}
-	return b.String() + o.Refused
+	return b.String() + o.Refused.String()
 }
 
 func TestTry(t *testing.T) {

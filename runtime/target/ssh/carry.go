@@ -59,13 +59,18 @@ func (h *Handler) Tunnel(ctx context.Context, spec target.Spec, dial func(contex
 		}
 		_ = l.Close()
 	}()
+	return failure(op, spec, forwardAgents(ctx, l, dial))
+}
+
+// forwardAgents joins each connection with one to the broker, until the listener fails and all have ended.
+func forwardAgents(ctx context.Context, l net.Listener, dial func(context.Context) (net.Conn, error)) error {
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer l.Close()
 	for {
 		agent, err := l.Accept()
 		if err != nil {
-			return failure(op, spec, errors.Join(errLost, ctx.Err()))
+			return errors.Join(errLost, ctx.Err())
 		}
 		work.Go(func() {
 			defer agent.Close()
