@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/tui/live"
@@ -221,11 +222,11 @@ func TestDisabledActionsTellWhy(t *testing.T) {
 
 // The sheet after the leader key shows each action by its whole name, and the palette finds it by that name.
 func TestOneNameForEachAction(t *testing.T) {
-	for _, say := range []func(string) string{func(s string) string { return s }, locale.French().Say} {
+	for _, lang := range []diag.Language{diag.English, diag.French} {
 		d := opened(t)
 		for _, a := range d.m.sheet() {
-			name := overlay.Name(say(a.Title.String()))
-			if width := cell.Width(say(overlay.KeyName(a.Key).String()) + " " + name); width > 25 {
+			name := overlay.Name(locale.In(lang, a.Title))
+			if width := cell.Width(locale.In(lang, overlay.KeyName(a.Key)) + " " + name); width > 25 {
 				t.Errorf("%s: %q is cut in the sheet", a.ID, name)
 			}
 			if !slices.ContainsFunc(d.m.commandItems(), func(it overlay.Item) bool { return it.Title == a.Title }) {

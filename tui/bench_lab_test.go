@@ -149,7 +149,7 @@ func (b *Bench) Confirm(typed string) { b.typed = typed }
 func (b *Bench) Accept(p live.Plan) live.Work {
 	return func(ctx context.Context, progress func(i18n.Text)) error {
 		b.Uses, b.Names = "", append(b.Names, api.CallerOf(ctx).Confirmed)
-		progress(i18n.Pending("doing it: " + strings.Repeat("a long step, ", 10)))
+		progress(i18n.Raw("doing it: " + strings.Repeat("a long step, ", 10)))
 		if b.Applying = ctx; b.During != nil {
 			b.During()
 		}

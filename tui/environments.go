@@ -83,17 +83,17 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 	for _, field := range f.draft.Fields {
 		value, detail := field.Shown()
 		row := overlay.Field{
-			ID: string(field.Topic), Label: i18n.FromKey(field.Label), Hint: i18n.FromKey(field.Hint),
-			Value: oneLine(value), Detail: i18n.Pending(detail).MapRaw(oneLine), Secret: field.Topic == target.TopicPassword,
+			ID: string(field.Topic), Label: i18n.Raw(field.Label), Hint: i18n.Raw(field.Hint),
+			Value: oneLine(value), Detail: i18n.Raw(oneLine(detail)), Secret: field.Topic == target.TopicPassword,
 		}
 		for _, choice := range field.Choices {
-			value, detail := oneLine(choice.Value), i18n.Pending(choice.Detail).MapRaw(oneLine)
+			value, detail := oneLine(choice.Value), i18n.Raw(oneLine(choice.Detail))
 			row.Choices = append(row.Choices, overlay.Choice{Value: value, Detail: detail})
 		}
 		c.Fields = append(c.Fields, row)
 	}
 	for _, line := range f.draft.Summary {
-		c.Lines = append(c.Lines, i18n.Pending(line).MapRaw(sanitize.Plain))
+		c.Lines = append(c.Lines, i18n.Raw(sanitize.Plain(line)))
 	}
 	if err := f.draft.Err; err != nil {
 		c.Failed, c.Lines = true, []i18n.Text{i18n.FromError(err).MapRaw(sanitize.Plain)}
@@ -146,7 +146,7 @@ func (rs *runs) changeFiles(
 					return
 				}
 				if then(); c.Notes != nil {
-					rs.do(pane.Read{Title: i18n.Textf("Done: %s", what), Text: i18n.Join("\n", i18n.PendingAll(c.Notes)...)})
+					rs.do(pane.Read{Title: i18n.Textf("Done: %s", what), Text: i18n.Join("\n", i18n.RawAll(c.Notes)...)})
 				}
 			})
 		})

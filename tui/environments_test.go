@@ -34,9 +34,9 @@ func withCloud(t *testing.T, w, h int, lang diag.Language) (*labour, *setuptest.
 		steps := []string{"+ create everything  new"}
 		list := []live.Destination{{Lab: "bench", Title: "Containers of this host", Steps: tui.PlanLines(steps...)}}
 		for _, name := range envfile.List(dir) {
-			d := live.Destination{Lab: name, Environment: name, Title: i18n.Pending(name), Steps: tui.PlanLines(steps...)}
+			d := live.Destination{Lab: name, Environment: name, Title: i18n.Raw(name), Steps: tui.PlanLines(steps...)}
 			if _, d.Invalid = envfile.Read(dir, name); d.Invalid != nil {
-				d.Off, d.Steps = i18n.Pending(d.Invalid.Error()), nil
+				d.Off, d.Steps = i18n.FromError(d.Invalid), nil
 			}
 			list = append(list, d)
 		}

@@ -176,7 +176,7 @@ func (c *crawler) config(dir string) Config {
 			return []Deployment{{Lab: Lab{Name: "staging", Title: "staging", Environment: "staging", Open: open}}}
 		},
 		Environment: func(name string) Lab {
-			return Lab{Name: name, Title: i18n.Pending(name), Environment: name, Open: open}
+			return Lab{Name: name, Title: i18n.Raw(name), Environment: name, Open: open}
 		},
 		WaitForUpdate: func(live.Lab) tea.Cmd { return nil },
 		Setup:         func(dir string) setup.Application { return setuptest.New().Application(dir, c.lang) },

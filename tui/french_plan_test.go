@@ -6,13 +6,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/tui"
 )
 
 func planGraph(components ...string) *model.Graph {
@@ -108,7 +111,7 @@ func planStates() (all [][]manager.Status) {
 // Real plans, for each pair of changes in each state, have no English left.
 func TestPlansAreFrench(t *testing.T) {
 	t.Parallel()
-	texts, kinds := map[string]bool{}, map[plan.Kind]bool{}
+	texts, kinds := map[i18n.Text]bool{}, map[plan.Kind]bool{}
 	changes := planChanges()
 	for _, statuses := range planStates() {
 		for i, first := range changes {
@@ -128,9 +131,7 @@ func TestPlansAreFrench(t *testing.T) {
 					kinds[step.Kind] = true
 				}
 				for _, line := range p.Lines() {
-					for _, text := range strings.Split(line.String(), "  ")[1:] {
-						texts[strings.TrimSpace(text)] = true
-					}
+					texts[line.Text] = true
 				}
 			}
 		}
@@ -144,7 +145,7 @@ func TestPlansAreFrench(t *testing.T) {
 	english := regexp.MustCompile(`(^| )(` + words + `)( |$)`)
 	delete(texts, "")
 	for text := range texts {
-		if french, known := locale.French().Look(text); !known || english.MatchString(french) {
+		if french := locale.In(diag.French, text); !tui.HasFrench(text) || english.MatchString(french) {
 			t.Errorf("%q is %q in French", text, french)
 		}
 	}

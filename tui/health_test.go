@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/tui"
@@ -15,7 +16,10 @@ func TestHealthInTheTerminal(t *testing.T) {
 	d := drive(t, 80, 24, tui.Config{
 		Workspace: sit(t, "hello", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Health: func(context.Context) []api.Requirement {
-			return []api.Requirement{{Name: "disk", Problem: "5 MiB free in /home", Fix: "set XDG_STATE_HOME to a writable folder"}, {Name: "broker", Found: "the built-in broker works"}}
+			return []api.Requirement{
+				{Name: "disk", Problem: i18n.Textf("%d MiB free in %s", 5, "/home"), Fix: "set XDG_STATE_HOME to a writable folder"},
+				{Name: "broker", Found: "the built-in broker works"},
+			}
 		},
 	}, &m)
 	d.Keys("ctrl+p")

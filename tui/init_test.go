@@ -43,7 +43,7 @@ func sitAtFiles(t *testing.T, lang diag.Language, files map[string]string) *driv
 				return tui.InitPlan{LacksStart: unknown}, err
 			}
 			return tui.InitPlan{
-				Root: p.dir, New: plan.New, Changed: plan.Changed(), Report: i18n.PendingAll(plan.Report()), Apps: plan.App.Apps,
+				Root: p.dir, New: plan.New, Changed: plan.Changed(), Report: i18n.RawAll(plan.Report()), Apps: plan.App.Apps,
 				Apply: func() error { return plan.Apply(ctx) },
 			}, nil
 		},

@@ -9,7 +9,9 @@ import (
 
 	uv "github.com/charmbracelet/ultraviolet"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/testing/golden"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
@@ -19,7 +21,7 @@ import (
 type place struct {
 	title   string
 	actions []pane.Action
-	titles  map[string][]string // by ID, because the title of an action can change
+	titles  map[string][]i18n.Text // by ID, because the title of an action can change
 }
 
 func (p *place) add(actions []pane.Action) {
@@ -28,8 +30,8 @@ func (p *place) add(actions []pane.Action) {
 		if known == nil {
 			p.actions = append(p.actions, a)
 		}
-		if !slices.Contains(known, a.Title.String()) {
-			p.titles[a.ID] = append(known, a.Title.String())
+		if !slices.Contains(known, a.Title) {
+			p.titles[a.ID] = append(known, a.Title)
 		}
 	}
 }
@@ -41,7 +43,7 @@ func places(t *testing.T) []*place {
 	at := map[string]*place{}
 	in := func(title string, actions []pane.Action) {
 		if at[title] == nil {
-			at[title] = &place{title: title, titles: map[string][]string{}}
+			at[title] = &place{title: title, titles: map[string][]i18n.Text{}}
 			all = append(all, at[title])
 		}
 		at[title].add(actions)
@@ -78,9 +80,9 @@ func TestFreshKeys(t *testing.T) {
 	for _, p := range places(t) {
 		fmt.Fprintf(&b, "\n## %s\n\n| Key | After ^K | Does | En français | Name |\n| --- | --- | --- | --- | --- |\n", p.title)
 		for _, a := range p.actions {
-			titles, french := p.titles[a.ID], []string(nil)
-			for _, title := range titles {
-				french = append(french, locale.French().Say(title))
+			titles, french := i18n.Strings(p.titles[a.ID]), []string(nil)
+			for _, title := range p.titles[a.ID] {
+				french = append(french, locale.In(diag.French, title))
 			}
 			key := ""
 			if a.Key != "" {
@@ -98,8 +100,8 @@ func TestActionsSpeakFrenchOnPlainKeys(t *testing.T) {
 	for _, p := range places(t) {
 		for _, a := range p.actions {
 			for _, title := range p.titles[a.ID] {
-				if _, known := locale.French().Look(title); !known {
-					t.Errorf("%s: %s has no French title: write that of %q into internal/i18n/french_terminal.txt", p.title, a.ID, title)
+				if !HasFrench(title) {
+					t.Errorf("%s: %s has no French title: write that of %q into present/locale/french", p.title, a.ID, title)
 				}
 			}
 			if a.Key != "" && !sent[a.Key] {
@@ -116,7 +118,7 @@ func TestReasonsSpeakFrench(t *testing.T) {
 		d := opened(t)
 		happens(d)
 		for _, a := range d.all() {
-			if _, known := locale.French().Look(a.Off.String()); a.Off != "" && !known && !told[a.Off.String()] {
+			if a.Off != "" && !HasFrench(a.Off) && !told[a.Off.String()] {
 				told[a.Off.String()] = true
 				t.Errorf("the reason of %s has no French: %q", a.ID, a.Off)
 			}

@@ -92,7 +92,7 @@ func (p *labour) environment(name string) tui.Lab {
 		}
 		return lab, err
 	}
-	return tui.Lab{Name: name, Title: i18n.Pending(name), Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: open}
+	return tui.Lab{Name: name, Title: i18n.Raw(name), Environment: name, File: p.file, DriftEvery: p.driftEvery, Open: open}
 }
 
 func (p *labour) open(_ context.Context, _ string, progress func(i18n.Text)) (live.Lab, error) {

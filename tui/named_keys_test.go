@@ -25,7 +25,7 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 	// in a page, only these are keys for sure
 	inPage := regexp.MustCompile("`?\\^K`?,? `?\\S`?[ .,)]|" +
 		"(F5|\\^[A-Z]|[Pp]ress)[^.]*`[A-Z]`|(F5|`!`|then|[Pp]ress),? [B-HJ-Z]\\b")
-	files := []string{"../README.md", "../internal/i18n/french_terminal.txt"}
+	files := append(catalogueFiles(), "../README.md")
 	for _, root := range []string{"../docs", "../course/exercises"} {
 		err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
 			if filepath.Ext(name) == ".md" && filepath.Base(name) != "keys.md" && !strings.Contains(name, "/editors/") {

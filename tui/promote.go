@@ -189,7 +189,7 @@ func (rs *runs) showOpenPlan(p live.Plan, err error) {
 
 // destination returns an open lab as a destination.
 func (l Lab) destination() live.Destination {
-	open := api.Requirement{Name: i18n.Pending(cmp.Or(l.Environment, "lab")), Found: "it is open"}
+	open := api.Requirement{Name: cmp.Or(i18n.Raw(l.Environment), "lab"), Found: "it is open"}
 	return live.Destination{Lab: l.Name, Environment: l.Environment, Title: l.Title, Needs: []api.Requirement{open}}
 }
 

@@ -110,14 +110,14 @@ func TestWrongEnvironmentsInFrench(t *testing.T) {
 	about := target.Description{Properties: []target.Property{
 		{Key: hosts.Keys[0].Name, Help: string(hosts.Keys[0].Does), Required: true},
 	}}
-	lacks := target.Read(about, nil).Err("look at the hosts", "").Error()
+	lacks := target.Read(about, nil).Err("look at the hosts", "")
 	var m *tui.Model
 	d := drive(t, 80, 24, tui.Config{
 		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
-				{Lab: "recette", Title: "recette", Off: i18n.Pending(problem.Error()), Invalid: problem},
-				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: i18n.Pending(lacks), Fix: "check .roboconf/targets"}}},
+				{Lab: "recette", Title: "recette", Off: i18n.FromError(problem), Invalid: problem},
+				{Lab: "new", Needs: []api.Requirement{{Name: "target", Problem: i18n.FromError(lacks), Fix: "check .roboconf/targets"}}},
 			}}, nil
 		},
 	}, &m)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/tuitest"
@@ -82,7 +81,7 @@ func (c *crawler) fault(t tuitest.Text, startsRow bool) string {
 		return ""
 	case startsRow && loosePunctuation.MatchString(text):
 		return "starts with punctuation"
-	case locale.French().Whole(text) != text && !strings.HasPrefix(text, "#"): // except for comments in files
+	case isEnglish(text) && !strings.HasPrefix(text, "#"): // except for comments in files
 		return "is not translated"
 	}
 	return ""

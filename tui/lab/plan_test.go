@@ -75,7 +75,7 @@ func TestManagerGetsNothingBeforeItsPlan(t *testing.T) {
 func TestRefusedPlanHasNoStep(t *testing.T) {
 	p := api.Plan{
 		Lines:  []planline.Line{planline.Refusalf("no"), {Kind: planline.Step, Text: "1  stop /vm/server"}},
-		Doable: 1, Blockers: i18n.PendingAll([]string{"no"}),
+		Doable: 1, Blockers: i18n.RawAll([]string{"no"}),
 	}
 	p.Retargeted = true
 	if plan := new(Run).planOf(p, api.PlanQuery{}); plan.Doable != 0 || plan.Restart != nil || len(plan.Steps) != 2 {
@@ -93,7 +93,7 @@ func TestConflictThenAtOnce(t *testing.T) {
 			applied = *q
 			return nil
 		case *api.PlanQuery:
-			answer = api.Plan{Conflict: &api.Conflict{Headline: "no rollout"}, Blockers: i18n.PendingAll([]string{"no rollout"})}
+			answer = api.Plan{Conflict: &api.Conflict{Headline: "no rollout"}, Blockers: i18n.RawAll([]string{"no rollout"})}
 			if q.AtOnce {
 				answer = api.Plan{Lines: []planline.Line{{Kind: planline.Step, Text: "1  upgrade /vm/web"}}, Doable: 1, Phases: 1}
 			}

@@ -62,7 +62,7 @@ func TestReloadAsksBeforeALoss(t *testing.T) {
 		r := &Run{c: &client.Client{Transport: func(_ context.Context, r client.Request, take client.Take) error {
 			text, _ := json.Marshal(api.Plan{
 				Doable: 1, Destroys: 1,
-				Steps: []api.Step{{Do: "restart", Destroy: true, Loss: i18n.Pending(loss)}},
+				Steps: []api.Step{{Do: "restart", Destroy: true, Loss: i18n.Raw(loss)}},
 			})
 			if r.Endpoint == api.GetRehearsal.Endpoint {
 				text, _ = json.Marshal(api.Rehearsal{Quick: true, Visitor: &visit.Result{Interrupted: true}})
