@@ -36,7 +36,7 @@ func (at site) securityGroupID() *string {
 func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 	var sources []*string
 	for _, p := range f.Allow { // overlapping sources are refused: OverlappingSubnetsNotPermittedInSecurityRule
-		if !slices.ContainsFunc(f.Allow, func(wider netip.Prefix) bool { return wider != p && contains(wider, p) }) {
+		if !slices.ContainsFunc(f.Allow, func(wider netip.Prefix) bool { return wider != p && cloud.Contains(wider, p) }) {
 			sources = append(sources, to.Ptr(p.String()))
 		}
 	}
@@ -66,10 +66,6 @@ func rulesFor(f cloud.Firewall) []*armnetwork.SecurityRule {
 		})
 	}
 	return rules
-}
-
-func contains(outer, inner netip.Prefix) bool {
-	return outer.Bits() <= inner.Bits() && outer.Contains(inner.Addr())
 }
 
 // values returns the values of a field of a rule, which has a singular and a plural form.

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/network/armnetwork/v7"
+
+	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
 // flow describes connections of new machines.
@@ -89,7 +91,7 @@ func matchAddresses(list []string, network netip.Prefix, inside bool) (most exte
 			p, _ = netip.ParsePrefix(item + "/32") // a tag overlaps nothing
 		}
 		switch {
-		case item == "*", is(&item, "VirtualNetwork") && inside, is(&item, "Internet") && !inside, contains(p, network):
+		case item == "*", is(&item, "VirtualNetwork") && inside, is(&item, "Internet") && !inside, cloud.Contains(p, network):
 			return extentAll
 		case p.Overlaps(network) && (inside || network.Bits() > 0 || !p.Addr().IsPrivate()):
 			most = extentSome

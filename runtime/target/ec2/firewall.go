@@ -20,7 +20,7 @@ const kindGroup = "security group"
 // deleted together with an instance.
 type ownGroup struct {
 	name, description string
-	rules             func(id string) []rule
+	rules             func(id string) []cloud.Rule
 }
 
 // ownsFirewall reports whether the deployment creates the security groups of its machines.
@@ -54,10 +54,10 @@ func (c *session) ownGroups() ([]ownGroup, error) {
 	instance := shared
 	instance.Scope = c.spec.Key.Scope
 	return []ownGroup{
-		{prefix + shared.Name(nameLimit), "Roboconf: the machines of a deployment", func(id string) []rule {
-			return []rule{{protocol: allProtocols, source: id}}
+		{prefix + shared.Name(nameLimit), "Roboconf: the machines of a deployment", func(id string) []cloud.Rule {
+			return []cloud.Rule{{Protocol: cloud.AllProtocols, Source: id}}
 		}},
-		{prefix + instance.Name(nameLimit), "Roboconf: SSH and the published ports of a machine", func(string) []rule {
+		{prefix + instance.Name(nameLimit), "Roboconf: SSH and the published ports of a machine", func(string) []cloud.Rule {
 			return outsideRules(f)
 		}},
 	}, err

@@ -86,39 +86,43 @@ func (r *review) checkOwnGroups() {
 }
 
 func (r *review) checkGivenGroups(groups []types.SecurityGroup) {
-	var has []rule
+	var has []cloud.Rule
 	leaves := false
 	for _, g := range groups {
 		has = append(has, rulesOf(g.IpPermissions)...)
 		leaves = leaves || len(g.IpPermissionsEgress) > 0
 	}
 	id, name := *groups[0].GroupId, aws.ToString(groups[0].GroupName)
-	covered := func(want rule) bool { return slices.ContainsFunc(has, func(r rule) bool { return r.covers(want) }) }
-	allTCP := func(source *string) bool { return covered(rule{"tcp", 1, 65535, aws.ToString(source)}) }
+	covered := func(want cloud.Rule) bool {
+		return slices.ContainsFunc(has, func(r cloud.Rule) bool { return r.Covers(want) })
+	}
+	allTCP := func(source *string) bool {
+		return covered(cloud.Rule{Protocol: "tcp", First: 1, Last: 65535, Source: aws.ToString(source)})
+	}
 	members := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return allTCP(g.GroupId) })
 	if !members && !allTCP(r.place.CidrBlock) {
 		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
-			name, rule{protocol: allProtocols, source: id}.command(r.region, id))
+			name, ruleCommand(cloud.Rule{Protocol: cloud.AllProtocols, Source: id}, r.region, id))
 	}
 	if !leaves {
 		r.warn("the security group %s lets nothing out, so machines cannot install packages", name)
 	}
 	for _, port := range r.firewall.Open() {
 		// A rule for a group of other machines counts, because a load balancer or the manager may be among them.
-		open := slices.ContainsFunc(has, func(h rule) bool {
-			own := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return *g.GroupId == h.source })
-			return !own && h.opens(portRule(port, ""))
+		open := slices.ContainsFunc(has, func(h cloud.Rule) bool {
+			own := slices.ContainsFunc(groups, func(g types.SecurityGroup) bool { return *g.GroupId == h.Source })
+			return !own && h.Opens(supported(port.From("")))
 		})
 		for _, from := range r.firewall.Allow {
-			want := portRule(port, from.String())
+			want := supported(port.From(from.String()))
 			switch {
 			case covered(want), open && from.Bits() == 0: // the user has chosen the sources in the group
 			case !open && r.overSSH && port == cloud.SSHPort:
 				r.block("the security group %s keeps the manager out; add the rule: %s",
-					name, want.command(r.region, id))
+					name, ruleCommand(want, r.region, id))
 			default:
 				r.warn("the security group %s does not open port %s to %s; add the rule: %s",
-					name, port, from, want.command(r.region, id))
+					name, port, from, ruleCommand(want, r.region, id))
 			}
 		}
 	}

@@ -2,7 +2,6 @@ package ec2
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -12,47 +11,38 @@ import (
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
-// The protocols that rules name by a number. They have no ports (API reference, IpPermission).
-const (
-	allProtocols = "-1"
-	sctp         = "132"
-)
+// sctp is named by its number. Rules for it have no ports (API reference, IpPermission).
+const sctp = "132"
 
-// rule lets one source in.
-type rule struct {
-	protocol    string
-	first, last int32  // the ports; 0 for a protocol without them
-	source      string // a network, or the id of a group or of a prefix list
-}
-
-func portRule(p cloud.Port, source string) rule {
-	if p.Protocol == "sctp" {
-		return rule{protocol: sctp, source: source}
+// supported returns a rule as EC2 can have it.
+func supported(r cloud.Rule) cloud.Rule {
+	if r.Protocol == "sctp" {
+		return cloud.Rule{Protocol: sctp, Source: r.Source}
 	}
-	return rule{p.Protocol, int32(p.Number), int32(p.Number), source}
+	return r
 }
 
 // outsideRules returns the rules that open a firewall to its sources.
-func outsideRules(f cloud.Firewall) []rule {
-	var all []rule
-	for _, p := range f.Open() {
-		for _, from := range f.Allow {
-			if r := portRule(p, from.String()); !slices.Contains(all, r) {
-				all = append(all, r)
-			}
+func outsideRules(f cloud.Firewall) (all []cloud.Rule) {
+	for _, r := range f.Rules() {
+		if !slices.Contains(all, supported(r)) {
+			all = append(all, supported(r))
 		}
 	}
 	return all
 }
 
 // rulesOf returns one rule for each source of some permissions.
-func rulesOf(permissions []types.IpPermission) []rule {
-	var all []rule
+func rulesOf(permissions []types.IpPermission) []cloud.Rule {
+	var all []cloud.Rule
 	for _, p := range permissions {
 		add := func(source *string) {
-			r := rule{aws.ToString(p.IpProtocol), aws.ToInt32(p.FromPort), aws.ToInt32(p.ToPort), aws.ToString(source)}
-			if !r.hasPorts() {
-				r.first, r.last = 0, 0
+			r := cloud.Rule{
+				Protocol: aws.ToString(p.IpProtocol), Source: aws.ToString(source),
+				First: aws.ToInt32(p.FromPort), Last: aws.ToInt32(p.ToPort),
+			}
+			if !hasPorts(r) {
+				r.First, r.Last = 0, 0
 			}
 			all = append(all, r)
 		}
@@ -72,26 +62,26 @@ func rulesOf(permissions []types.IpPermission) []rule {
 	return all
 }
 
-func (r rule) hasPorts() bool {
-	return slices.Contains([]string{"tcp", "udp", "icmp", "icmpv6"}, r.protocol)
+func hasPorts(r cloud.Rule) bool {
+	return slices.Contains([]string{"tcp", "udp", "icmp", "icmpv6"}, r.Protocol)
 }
 
-func permissionsOf(rules []rule) []types.IpPermission {
+func permissionsOf(rules []cloud.Rule) []types.IpPermission {
 	var all []types.IpPermission
 	for _, r := range rules {
-		p := types.IpPermission{IpProtocol: &r.protocol}
-		if r.hasPorts() {
-			p.FromPort, p.ToPort = &r.first, &r.last
+		p := types.IpPermission{IpProtocol: &r.Protocol}
+		if hasPorts(r) {
+			p.FromPort, p.ToPort = &r.First, &r.Last
 		}
 		switch {
-		case strings.HasPrefix(r.source, "sg-"):
-			p.UserIdGroupPairs = []types.UserIdGroupPair{{GroupId: &r.source}}
-		case strings.HasPrefix(r.source, "pl-"):
-			p.PrefixListIds = []types.PrefixListId{{PrefixListId: &r.source}}
-		case strings.Contains(r.source, ":"):
-			p.Ipv6Ranges = []types.Ipv6Range{{CidrIpv6: &r.source}}
+		case strings.HasPrefix(r.Source, "sg-"):
+			p.UserIdGroupPairs = []types.UserIdGroupPair{{GroupId: &r.Source}}
+		case strings.HasPrefix(r.Source, "pl-"):
+			p.PrefixListIds = []types.PrefixListId{{PrefixListId: &r.Source}}
+		case strings.Contains(r.Source, ":"):
+			p.Ipv6Ranges = []types.Ipv6Range{{CidrIpv6: &r.Source}}
 		default:
-			p.IpRanges = []types.IpRange{{CidrIp: &r.source}}
+			p.IpRanges = []types.IpRange{{CidrIp: &r.Source}}
 		}
 		all = append(all, p)
 	}
@@ -99,37 +89,24 @@ func permissionsOf(rules []rule) []types.IpPermission {
 }
 
 // without returns the rules that are not among others.
-func without(rules, others []rule) []rule {
-	return slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return slices.Contains(others, r) })
+func without(rules, others []cloud.Rule) []cloud.Rule {
+	return slices.DeleteFunc(slices.Clone(rules), func(r cloud.Rule) bool { return slices.Contains(others, r) })
 }
 
-// opens reports whether r opens the ports of another rule, to whatever source.
-func (r rule) opens(other rule) bool {
-	return r.protocol == allProtocols || r.protocol == other.protocol && r.first <= other.first && other.last <= r.last
-}
-
-// covers reports whether r lets in all that another rule does.
-func (r rule) covers(other rule) bool {
-	outer, errOuter := netip.ParsePrefix(r.source)
-	inner, errInner := netip.ParsePrefix(other.source)
-	contains := errOuter == nil && errInner == nil && outer.Bits() <= inner.Bits() && outer.Contains(inner.Addr())
-	return r.opens(other) && (contains || r.source == other.source)
-}
-
-// command returns the command of Amazon's own tool that adds the rule to a group.
-func (r rule) command(region, group string) string {
+// ruleCommand returns the command of Amazon's own tool that adds the rule to a group.
+func ruleCommand(r cloud.Rule, region, group string) string {
 	text := fmt.Sprintf("aws ec2 authorize-security-group-ingress --region %s --group-id %s --protocol ", region, group)
 	switch {
-	case r.protocol == allProtocols:
+	case r.Protocol == cloud.AllProtocols:
 		text += "all"
-	case r.hasPorts():
-		text += fmt.Sprintf("%s --port %d", r.protocol, r.first)
+	case hasPorts(r):
+		text += fmt.Sprintf("%s --port %d", r.Protocol, r.First)
 	default:
 		return strings.TrimSuffix(text, "--protocol ") +
-			fmt.Sprintf("--ip-permissions 'IpProtocol=%s,IpRanges=[{CidrIp=%s}]'", r.protocol, r.source)
+			fmt.Sprintf("--ip-permissions 'IpProtocol=%s,IpRanges=[{CidrIp=%s}]'", r.Protocol, r.Source)
 	}
-	if strings.HasPrefix(r.source, "sg-") {
-		return text + " --source-group " + r.source
+	if strings.HasPrefix(r.Source, "sg-") {
+		return text + " --source-group " + r.Source
 	}
-	return text + " --cidr " + r.source
+	return text + " --cidr " + r.Source
 }

@@ -165,8 +165,8 @@ func (r *reviewer) givenGroup(g resource) {
 		return "openstack security group rule create " + fmt.Sprintf(options, args...) + " " + shellword.Join(g.ID)
 	}
 	admitsMembers := func(one rule) bool {
-		inside := one.Group == g.ID || one.Prefix == anywhere || slices.ContainsFunc(r.ranges, one.covers)
-		return inside && one.First == 0 && one.opens(cloud.SSHPort)
+		inside := one.Group == g.ID || one.Prefix == anywhere || slices.ContainsFunc(r.ranges, one.common().Admits)
+		return inside && one.First == 0 && one.common().Opens(cloud.SSHPort.From(""))
 	}
 	if !slices.ContainsFunc(rules, admitsMembers) {
 		r.warn("members of the security group %s do not reach each other on all ports; add the rule: %s",
@@ -179,9 +179,9 @@ func (r *reviewer) givenGroup(g resource) {
 		r.warn("the security group %s lets nothing out; add the rule: %s", g.Name, add("--egress --protocol any"))
 	}
 	for _, port := range f.Open() {
-		open := slices.DeleteFunc(slices.Clone(rules), func(one rule) bool { return !one.opens(port) })
+		open := slices.DeleteFunc(slices.Clone(rules), func(one rule) bool { return !one.common().Opens(port.From("")) })
 		for _, from := range f.Allow {
-			if slices.ContainsFunc(open, func(one rule) bool { return one.covers(from) }) {
+			if slices.ContainsFunc(open, func(one rule) bool { return one.common().Admits(from) }) {
 				continue
 			}
 			command := add("--protocol %s --dst-port %d --remote-ip %s", port.Protocol, port.Number, from)

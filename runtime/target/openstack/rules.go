@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 
@@ -64,16 +63,15 @@ func (r rule) String() string {
 	return fmt.Sprintf("%s/%s from %s", ports, cmp.Or(r.Protocol, "any"), source)
 }
 
-// opens reports whether a rule lets some IPv4 address reach a port.
-func (r rule) opens(port cloud.Port) bool {
-	return r.Direction == ingress && r.Family == ipv4 && (r.Protocol == "" || r.Protocol == port.Protocol) &&
-		(r.First == 0 || r.First <= int(port.Number) && int(port.Number) <= r.Last)
-}
-
-// covers reports whether the source of a rule includes a whole network.
-func (r rule) covers(network netip.Prefix) bool {
-	source, err := netip.ParsePrefix(r.Prefix)
-	return err == nil && source.Bits() <= network.Bits() && source.Contains(network.Addr())
+// common returns what a rule in its normal form lets in over IPv4; the zero value for nothing.
+func (r rule) common() cloud.Rule {
+	if r.Direction != ingress || r.Family != ipv4 {
+		return cloud.Rule{}
+	}
+	return cloud.Rule{
+		Protocol: cmp.Or(r.Protocol, cloud.AllProtocols), Source: r.Prefix,
+		First: int32(r.First), Last: int32(cmp.Or(r.Last, 65535)),
+	}
 }
 
 // rulesOf returns the rules of a group in their normal form.
@@ -86,13 +84,10 @@ func rulesOf(group resource) (all []rule) {
 
 // outsideRules returns the rules that open a firewall.
 func outsideRules(f cloud.Firewall) (all []rule) {
-	for _, port := range f.Open() {
-		for _, from := range f.Allow {
-			all = append(all, rule{
-				Direction: ingress, Family: ipv4, Protocol: port.Protocol,
-				First: int(port.Number), Last: int(port.Number), Prefix: from.String(),
-			})
-		}
+	for _, r := range f.Rules() {
+		all = append(all, rule{
+			Direction: ingress, Family: ipv4, Protocol: r.Protocol, First: int(r.First), Last: int(r.Last), Prefix: r.Source,
+		})
 	}
 	return all
 }
