@@ -26,7 +26,8 @@ const (
 )
 
 // Textf is like fmt.Sprintf. An argument of %s, %v or %w that is a Text, an error or Worded is translated with the
-// format; all others are formatted at once. Without arguments, it returns the format as it is.
+// format; all others are formatted at once. An argument that is repeated needs the same verb. Without arguments, it
+// returns the format as it is.
 func Textf(format Text, args ...any) Text {
 	if len(args) == 0 {
 		return format

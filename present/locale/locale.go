@@ -67,7 +67,7 @@ func hasWords(format string) bool {
 // agree chooses in each {one|many} by the last number before it, or else by the first argument. French has the singular
 // for 0 and 1.
 func agree(format string, args []string) string {
-	for len(args) > 0 {
+	for len(args) > 0 && strings.Contains(format, "|") {
 		at := forms.FindStringSubmatchIndex(format)
 		if at == nil {
 			break
