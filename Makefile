@@ -65,6 +65,7 @@ e2e: e2e-setup ## run the tests with containers, hosts, brokers and editors; wha
 
 e2e-setup: build ## build and check the programs and images of make e2e
 	$(if $(RACE),CGO_ENABLED=1 $(BUILD) $(RACEFLAGS) -o bin/race/ ./cmd/roboconf)
+	$(subst -s -w,-s -w -X $(shell go list -m)/internal/i18n.pseudoLocale=on,$(BUILD)) -o bin/nonsense/ ./cmd/...
 	go -C tools/ec2fake build -ldflags '-s -w' -o ../../bin/ec2fake .
 	go -C tools/openapi build -ldflags '-s -w' -o ../../bin/ tool
 	$(BUILD) -o bin/library ./testdata/released/library

@@ -77,6 +77,11 @@ const RegistryIdleTimeout = 20 * time.Second
 // Progress receives the progress of an image as text; it may be nil.
 type Progress func(i18n.Text)
 
+// count reports how far a stage is.
+func (p Progress) count(stage, amount i18n.Text, args ...any) {
+	p.say(i18n.Progress(stage, i18n.Textf(amount, args...)))
+}
+
 func (p Progress) say(format i18n.Text, args ...any) {
 	if p != nil {
 		p(i18n.Textf(format, args...))
@@ -255,7 +260,7 @@ func (e *Engine) pullFor(ctx context.Context, i Image, platform []ocispec.Platfo
 	got, err := e.api.ImagePull(heard, i.Pull, options)
 	if err == nil {
 		err = pulled(got.JSONMessages(heard), func() { silence.Reset(RegistryIdleTimeout) },
-			func(text i18n.Text) { progress.say("pulling %s: %s", i.Pull, text) })
+			func(text i18n.Text) { progress.count(i18n.Textf("pulling %s", i.Pull), text) })
 	}
 	if heard.Err() != nil {
 		err = context.Cause(heard)
@@ -327,7 +332,7 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 		_, err := host.Write(ctx, to, packages, hostimage.Options{Progress: func(s hostimage.Summary) {
 			if now := 100 * s.Packages / len(packages); now/10 != percent/10 {
 				percent = now
-				progress.say("building %s: %d %%", i.Tag, now)
+				progress.count(i18n.Textf("building %s", i.Tag), "%d %%", now)
 			}
 		}})
 		return err

@@ -98,7 +98,7 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	progress.say("saving %s", i.Tag)
 	fill := func(to io.Writer) error {
-		return w.export(ctx, &counter{to: to, progress: func(mb int64) { progress.say("saving %s: %d MB", i.Tag, mb) }})
+		return w.export(ctx, &counter{to: to, progress: func(mb int64) { progress.count(i18n.Textf("saving %s", i.Tag), "%d MB", mb) }})
 	}
 	if i.ofHost() { // an image of the user may lack programs on purpose
 		fill = checked(fill)
@@ -181,8 +181,8 @@ func (a *aptReader) line(line string) {
 		fields := strings.SplitN(rest, ":", 3)
 		if done, err := strconv.ParseFloat(fields[min(1, len(fields)-1)], 64); err == nil && int(done)/5 != a.percent {
 			a.percent = int(done) / 5
-			a.progress.say("%s: %.0f %%",
-				map[string]i18n.Text{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], done)
+			a.progress.count(
+				map[string]i18n.Text{"dlstatus": "downloading packages", "pmstatus": "installing packages"}[kind], "%.0f %%", done)
 		}
 	case "E", "Err", "W":
 		a.problems = append(a.problems, line)

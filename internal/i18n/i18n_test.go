@@ -126,3 +126,10 @@ func BenchmarkText(b *testing.B) {
 		_ = Textf("%s appeared, from %s", "MySQL", "/back/mysql").String()
 	}
 }
+
+func TestStageLeavesOutTheAmount(t *testing.T) {
+	text := Textf("%s: %s", "web", Progress("pulling", Textf("%d MB", 3)))
+	if text.String() != "web: pulling: 3 MB" || text.Stage().String() != "web: pulling" {
+		t.Errorf("%q has the stage %q", text, text.Stage())
+	}
+}

@@ -4,7 +4,6 @@ import (
 	"iter"
 	"strconv"
 	"strings"
-	"sync/atomic"
 )
 
 // Translation returns a format or a constant in another language. It gets the finished arguments, because words agree
@@ -16,8 +15,8 @@ const longest = 4 << 20
 
 // String returns the text in English.
 func (t Text) String() string {
-	if replace := pseudoLocale.Load(); replace != nil {
-		return t.Translate(*replace)
+	if pseudoLocale != "" {
+		return t.Translate(nonsense)
 	}
 	return t.Translate(func(format string, _ []string) string { return format })
 }
@@ -57,16 +56,29 @@ func withoutContext(format string) string {
 	return format
 }
 
-var pseudoLocale atomic.Pointer[Translation]
+// pseudoLocale is set by the linker, for the program with which tests show that no decision depends on wording.
+var pseudoLocale string
 
-// SetPseudoLocale replaces English in the whole process; nil restores it. Tests use it to show that no decision depends
-// on wording.
-func SetPseudoLocale(replace Translation) {
-	if replace == nil {
-		pseudoLocale.Store(nil)
-		return
+// nonsense replaces the letters and the signs of a format by Braille patterns, from which a test can restore them.
+func nonsense(format string, args []string) string {
+	hide := func(r rune) rune {
+		if r <= ' ' || r > '~' {
+			return r
+		}
+		return 0x2800 + r
 	}
-	pseudoLocale.Store(&replace)
+	if len(args) == 0 {
+		return strings.Map(hide, withoutContext(format))
+	}
+	var out strings.Builder
+	for p := range pieces(withoutContext(format)) {
+		if p.arg < 0 {
+			out.WriteString(strings.Map(hide, p.text))
+		} else {
+			out.WriteString("%[" + strconv.Itoa(p.arg+1) + "]s")
+		}
+	}
+	return out.String()
 }
 
 // Arguments returns the index of the argument of each verb of a format, from 0.

@@ -61,6 +61,9 @@ var (
 )
 
 func hasWords(format string) bool {
+	if _, rest, hasContext := strings.Cut(format, "]]"); hasContext {
+		format = rest
+	}
 	return strings.ContainsFunc(verb.ReplaceAllString(format, ""), unicode.IsLetter)
 }
 

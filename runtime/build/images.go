@@ -274,7 +274,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 		first.build.Contexts[name] = "docker-image://" + p.components[other].tag
 	}
 	j := &job{Build: *first.build, options: first.options, project: p, engine: e, label: label}
-	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("  %s: %s", first.name, text)) }
+	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("%s%s: %s", indent, first.name, text)) }
 	j.tags = func(id string) (tags []string) {
 		for _, c := range group {
 			if tags = append(tags, c.tagFor(id)); c.image != "" {
@@ -307,3 +307,6 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 	return nil
 }
+
+// indent begins the progress within a build. It is an argument, so that the terminal can leave it out.
+const indent = "  "

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"regexp"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -55,21 +54,13 @@ func (r *Run) print(line live.Line) {
 // report notes a text about something that takes time. A percentage that grows is one entry of the timeline.
 func (r *Run) report(text i18n.Text) {
 	r.mu.Lock()
-	grows := plain(text) == plain(r.progress)
+	grows := stageOf(text) == stageOf(r.progress)
 	r.progress = text
 	r.notify()
 	r.mu.Unlock()
 	if !grows {
-		r.note(trace.Entry{Kind: trace.Note, Words: plain(text)})
+		r.note(trace.Entry{Kind: trace.Note, Words: stageOf(text)})
 	}
-}
-
-// growing is the amount at the end of a text that is told again as it grows.
-var growing = regexp.MustCompile(`:? *\d+( of \d+)? *(%|MB)$`)
-
-// plain is a text without the amount at its end.
-func plain(text i18n.Text) i18n.Text {
-	return text.Mask(func(s string) string { return growing.ReplaceAllString(s, "") })
 }
 
 // EntryOf converts an event to an entry of the timeline and of traces, which have none for some events.

@@ -34,7 +34,7 @@ func TestAPercentageGrowsInOneEntry(t *testing.T) {
 	for text, want := range map[string]string{
 		"installing packages: 21 %": "installing packages", "keeping roboconf/machine:x: 40 MB": "keeping roboconf/machine:x", "pulling a:1: 3 of 40 MB": "pulling a:1", "pulling 3 layers": "pulling 3 layers", "100%": "", "": "",
 	} {
-		if got := plain(i18n.Raw(text)); got.String() != want {
+		if got := stageOf(i18n.Raw(text)); got.String() != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}

@@ -1,0 +1,48 @@
+//go:build e2e
+
+package cli
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+)
+
+// restoring runs a program, and turns the Braille patterns in its output back into ASCII.
+const restoring = `#!/bin/bash
+restore() { exec perl -CIO -pe 'BEGIN { $| = 1 } tr/\x{2821}-\x{287e}/!-~/'; }
+exec PROGRAM "$@" > >(restore) 2> >(restore >&2)
+`
+
+// Commands, managers and agents have nonsense in place of all their texts here. Only the script sees English again, so
+// it checks the same steps, states and exit codes as with the usual program.
+func TestNoDecisionDependsOnWording(t *testing.T) {
+	t.Parallel()
+	program, dir := e2e.Program(t, "nonsense/roboconf"), t.TempDir()
+	if out, _ := exec.Command(program, "sim", filepath.Join(dir,
+		"missing")).CombinedOutput(); !strings.ContainsRune(string(out), 0x2800+'e') {
+		t.Fatalf("the program speaks English: %s", out)
+	}
+	script := strings.Replace(restoring, "PROGRAM", shellword.Join(program), 1)
+	if err := os.WriteFile(filepath.Join(dir, "roboconf"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	params := clitest.Scripts(t, "", func(e *testscript.Env) error {
+		occupy(e.T().(testing.TB), busy)
+		e.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+		return nil
+	})
+	params.UpdateScripts, params.Cmds["require"] = false, require
+	for _, story := range []string{"back", "rollout", "rollout_gates", "push_plans", "run_failure", "incident", "why_deployed"} {
+		params.Files = append(params.Files, filepath.Join("testdata", "script", story+".txtar"))
+	}
+	testscript.Run(t, params)
+}
