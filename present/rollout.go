@@ -109,6 +109,9 @@ func RolloutTag(s status.Status) i18n.Text {
 	return i18n.Join(" ", surge, ages[s.Age], weight)
 }
 
+// Age says whether an instance is an old or a new one of a rollout.
+func Age(a rollout.Age) i18n.Text { return ages[a] }
+
 var ages = map[rollout.Age]i18n.Text{rollout.Old: "old", rollout.New: "new"}
 
 // Command returns the command line with a verb and arguments for the deployment in question.

@@ -4,6 +4,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/swarm"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/deployment/brokers/drivers"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/cloud"
@@ -21,7 +22,7 @@ import (
 )
 
 // newHost returns this host with all that the program supports.
-func newHost(progress func(string)) *reach.Host {
+func newHost(progress func(i18n.Text)) *reach.Host {
 	return &reach.Host{
 		Version: version, Platforms: platforms, Brokers: drivers.All, NewHandler: newHandler, Labs: labKinds,
 		Progress: progress,

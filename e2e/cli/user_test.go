@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -62,7 +63,7 @@ func (u *user) command(t testing.TB, args ...string) *exec.Cmd {
 
 func (u *user) commandIn(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, u.program, args...)
-	cmd.Env = append(os.Environ(), u.env...)
+	cmd.Env = slices.Concat(os.Environ(), []string{"LC_ALL=C.UTF-8"}, u.env)
 	cmd.WaitDelay = wait.Limit // a child may keep its output open
 	return cmd
 }

@@ -45,7 +45,8 @@ func NewUser(t testing.TB, bed *clustertest.Bed, dir string, env ...string) *Use
 	own := t.TempDir()
 	env = append([]string{"XDG_STATE_HOME=" + own, "XDG_CONFIG_HOME=" + own, "PWD=" + dir}, env...)
 	t.Cleanup(func() { testenv.KeepLogs(t, own) })
-	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: append(os.Environ(), env...)}
+	env = slices.Concat(os.Environ(), []string{"LC_ALL=C.UTF-8"}, env)
+	return &User{Dir: dir, bed: bed, Program: e2e.Program(t, "roboconf"), env: env}
 }
 
 // AddEnvironment runs env add. What is deployed there at the end of the test is destroyed.

@@ -12,7 +12,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -114,7 +113,7 @@ func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 		s.Say("%s does not use this host: it needs no permission", folder)
 	}
 	for _, u := range uses {
-		fmt.Fprintln(s.Out, locale.Say(s.Language(), u.String()))
+		s.Print("! %s", u)
 	}
 }
 

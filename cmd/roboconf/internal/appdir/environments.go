@@ -13,6 +13,7 @@ func AddCommand(dir, name string) string {
 	return SelectorOf(dir, "").Command("env add "+name) + " --on " + KindNames("|")
 }
 
+// KindNames returns the values of --on.
 func KindNames(separator string) string {
 	var names []string
 	for _, k := range setup.Kinds() {

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
+// CompleteEnvironmentName completes the arguments ENVIRONMENT [DIR].
 func CompleteEnvironmentName(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveFilterDirs

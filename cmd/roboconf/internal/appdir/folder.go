@@ -66,6 +66,7 @@ func IsApplication(dir string) bool {
 	return CheckFolder(filepath.Join(dir, "graph")) == nil || CheckFolder(filepath.Join(dir, "descriptor")) == nil
 }
 
+// IsRegular reports whether a path is that of a regular file.
 func IsRegular(file string) bool {
 	info, err := os.Stat(file)
 	return err == nil && info.Mode().IsRegular()
@@ -88,6 +89,7 @@ func CheckFolder(dir string) error {
 	return nil
 }
 
+// HasProcfile reports whether a folder or its src has a Procfile.
 func HasProcfile(dir string) bool {
 	return IsRegular(filepath.Join(dir, "Procfile")) || IsRegular(filepath.Join(dir, "src", "Procfile"))
 }

@@ -26,6 +26,7 @@ func SelectorOf(dir, environment string) Selector {
 	return Selector{shellword.File(dir), environment}
 }
 
+// SelectorOfStatus returns the selector of a deployment.
 func SelectorOfStatus(st api.Status) Selector { return SelectorOf(st.Source, st.Environment) }
 
 // relativeToCurrent shortens the path of a folder that is the current one or below it.
@@ -70,7 +71,8 @@ func (c Selector) Apply(flags ...string) string {
 	return Selector{Application: c.Application}.Command(shellword.Join(append(words, flags...)...))
 }
 
-// Complete names the deployment in the operations that a text of the manager advises.
+// Complete names the deployment in the operations that a finished text of the manager advises.
+// Commands are the same in all languages.
 func (c Selector) Complete(text string) string {
 	return strings.ReplaceAll(text, "roboconf do ", c.CommandWith("do", ""))
 }

@@ -46,6 +46,7 @@ func Read(s cli.Streams, dir string) (*model.Application, error) {
 	return ReadFS(s, dir, os.DirFS(workspace.ProjectOf(dir)))
 }
 
+// ReadFS is Read for files in memory.
 func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) {
 	result, problems := check.Dir(files, load.Options{})
 	if check.Blocked(problems) {
@@ -57,6 +58,7 @@ func ReadFS(s cli.Streams, dir string, files fs.FS) (*model.Application, error) 
 	return result.App, nil
 }
 
+// ParseStory reads a scenario.
 func ParseStory(ctx context.Context, s cli.Streams, file string) (*scenario.Story, error) {
 	text, _, err := cli.ReadText(ctx, s, file)
 	if err != nil {

@@ -61,7 +61,7 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 		s.Say("%s", note)
 	}
 	for _, caution := range c.Cautions {
-		s.Say("%s", s.ErrStyles().Step("! "+caution.String()))
+		s.Say("%s", s.ErrStyles().Sign(theme.Severe, s.Text("! %s", caution)))
 	}
 	switch {
 	case len(c.Files) == 0:

@@ -144,7 +144,8 @@ func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, g *checker.
 		return err
 	}
 	return g.Fix(ctx, checker.FixOptions{
-		Codes: o.only, DryRun: o.dryRun, Patch: s.Out, Language: s.Language(), Progress: s.Report,
+		Codes: o.only, DryRun: o.dryRun, Patch: s.Out, Language: s.Language(),
+		Progress: func(line string) { s.Say("%s", line) },
 	})
 }
 

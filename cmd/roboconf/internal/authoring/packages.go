@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/packages"
 )
 
@@ -60,16 +61,16 @@ func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 	for _, e := range list {
 		var state []string
 		if e.Added {
-			state = append(state, "added")
+			state = append(state, s.Text("[[package]]added"))
 		}
 		if e.Added && e.Source != packages.Builtin {
-			state[0] = "from " + cmp.Or(e.Source, "this application")
+			state[0] = s.Text("from %s", cmp.Or(i18n.Raw(e.Source), "this application"))
 		}
 		if e.Edited {
-			state = append(state, "edited")
+			state = append(state, s.Text("[[package]]edited"))
 		}
 		if e.Newer != "" {
-			state = append(state, e.Newer+" is available")
+			state = append(state, s.Text("%s is available", e.Newer))
 		}
 		row := []string{e.Name, e.Version.String(), strings.Join(e.Provides, ", "), strings.Join(state, ", "), e.Description}
 		for i := range row {
@@ -77,7 +78,7 @@ func listPackages(s cli.Streams, list []edit.Entry, format string) error {
 		}
 		rows = append(rows, row)
 	}
-	return s.Styles().Table(s.Out, []string{"PACKAGE", "VERSION", "PROVIDES", "STATE", "DESCRIPTION"}, rows, nil)
+	return s.Styles().Table(s.Out, s.Texts("PACKAGE", "VERSION", "PROVIDES", "STATE", "DESCRIPTION"), rows, nil)
 }
 
 func showPackageCommand(s cli.Streams) *cobra.Command {

@@ -78,3 +78,6 @@ func UnknownSubcommand(cmd *cobra.Command, args []string) error {
 	}
 	return i18n.Errorf("unknown command %q; use one of %s", args[0], strings.Join(names, ", "))
 }
+
+// AtOnceHelp describes --at-once, of real and of simulated rollouts.
+const AtOnceHelp = `stop all that changes, then upgrade and start it; ignores "at least" and stages`

@@ -140,7 +140,7 @@ func TerminalWidth(out any) int {
 }
 
 // Report prints what takes time.
-func (s Streams) Report(text string) { s.Say("%s", text) }
+func (s Streams) Report(text i18n.Text) { s.Say(text) }
 
 // ExitCode is the exit code of the program that ran in the shell. It is returned without a message.
 type ExitCode int

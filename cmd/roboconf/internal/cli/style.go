@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"io"
 	"os"
 	"regexp"
@@ -17,29 +16,29 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// styles gives the output of commands the looks of the terminal's theme. Without colours every text stays as it is.
-type styles struct {
+// Styles gives the output of commands the looks of the terminal's theme. Without colours every text stays as it is.
+type Styles struct {
 	theme *theme.Theme // nil without colours
 }
 
 // Styles returns those for the standard output.
-func (s Streams) Styles() styles { return stylesOf(s.Color) }
+func (s Streams) Styles() Styles { return stylesOf(s.Color) }
 
 // ErrStyles returns those for the standard error.
-func (s Streams) ErrStyles() styles { return stylesOf(s.ColorErr) }
+func (s Streams) ErrStyles() Styles { return stylesOf(s.ColorErr) }
 
 // stylesOf returns styles with or without colours. The colours are the 16 of the terminal, which fit its background.
-func stylesOf(color bool) styles {
+func stylesOf(color bool) Styles {
 	if !color {
-		return styles{}
+		return Styles{}
 	}
 	_, background, _ := strings.Cut(os.Getenv("COLORFGBG"), ";") // "15;0": some terminals tell their colours there
 	light := background == "7" || background == "15"
-	return styles{theme.Choose(os.Getenv, !light).In(colorprofile.ANSI)}
+	return Styles{theme.Choose(os.Getenv, !light).In(colorprofile.ANSI)}
 }
 
 // of returns the style of a role.
-func (s styles) of(r theme.Role) lipgloss.Style {
+func (s Styles) of(r theme.Role) lipgloss.Style {
 	style := lipgloss.NewStyle().TabWidth(lipgloss.NoTabConversion)
 	if s.theme == nil {
 		return style
@@ -52,7 +51,7 @@ func (s styles) of(r theme.Role) lipgloss.Style {
 }
 
 // Paint gives a text the look of a role.
-func (s styles) Paint(r theme.Role, text string) string {
+func (s Styles) Paint(r theme.Role, text string) string {
 	if s.theme == nil || text == "" {
 		return text
 	}
@@ -60,14 +59,14 @@ func (s styles) Paint(r theme.Role, text string) string {
 }
 
 // Excerpt gives parts of a finding their looks.
-func (s styles) Excerpt(part excerpt.Part, text string) string {
+func (s Styles) Excerpt(part excerpt.Part, text string) string {
 	return s.Paint(map[excerpt.Part]theme.Role{
 		excerpt.Severe: theme.Severe, excerpt.Warning: theme.Warning, excerpt.Hint: theme.Hint, excerpt.Margin: theme.Muted,
 	}[part], text)
 }
 
 // Table prints rows in aligned columns below an optional head. role is the look of a cell; nil for none.
-func (s styles) Table(w io.Writer, head []string, rows [][]string, role func(row, column int) theme.Role) error {
+func (s Styles) Table(w io.Writer, head []string, rows [][]string, role func(row, column int) theme.Role) error {
 	if len(rows) == 0 && head == nil {
 		return nil
 	}
@@ -92,7 +91,7 @@ func (s styles) Table(w io.Writer, head []string, rows [][]string, role func(row
 }
 
 // Tree writes the parts of a thing below its head: connected by lines where there are colours, otherwise indented.
-func (s styles) Tree(head string, parts []string) string {
+func (s Styles) Tree(head string, parts []string) string {
 	if s.theme == nil || len(parts) == 0 {
 		return strings.Join(append([]string{head}, parts...), "\n  ") + "\n"
 	}
@@ -100,7 +99,7 @@ func (s styles) Tree(head string, parts []string) string {
 }
 
 // Help gives the headings, commands and flags of a help text their looks.
-func (s styles) Help(text string) string {
+func (s Styles) Help(text string) string {
 	if s.theme == nil {
 		return text
 	}
@@ -123,14 +122,10 @@ func (s styles) Help(text string) string {
 // helpEntry matches the name of a command, or the flags, at the start of a line of a list.
 var helpEntry = regexp.MustCompile(`^ +(-\w, )?[\w-]+`)
 
-// Step gives a line of a plan the look of its sign: what is made, changed, removed, or uses this host.
-func (s styles) Step(line string) string {
-	sign, rest, _ := strings.Cut(line, " ")
-	role, known := map[string]theme.Role{"+": theme.Good, "~": theme.Warning, "-": theme.Severe, "!": theme.Severe}[sign]
-	if !known {
-		return line
-	}
-	return s.Paint(role, sign) + " " + cmp.Or(rest, "")
+// Sign gives the first word of a line the look of a role.
+func (s Styles) Sign(r theme.Role, line string) string {
+	sign, _, _ := strings.Cut(line, " ")
+	return s.Paint(r, sign) + line[len(sign):]
 }
 
 // Bold formats a heading if colours are enabled.

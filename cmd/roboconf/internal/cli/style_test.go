@@ -8,7 +8,7 @@ import (
 
 func TestTree(t *testing.T) {
 	parts := []string{"runs on /vm", "needs MySQL"}
-	if got, want := (styles{}).Tree("/vm/web", parts), "/vm/web\n  runs on /vm\n  needs MySQL\n"; got != want {
+	if got, want := (Styles{}).Tree("/vm/web", parts), "/vm/web\n  runs on /vm\n  needs MySQL\n"; got != want {
 		t.Errorf("without colours: got %q, want %q", got, want)
 	}
 	if got, want := ansi.Strip(stylesOf(true).Tree("/vm/web",

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -17,7 +18,8 @@ func TestAbortedRolloutWithoutAWayBackIsAProblem(t *testing.T) {
 		Instances: []api.Instance{{State: lifecycle.DeployedStarted, Upgrade: "restart", Weight: new(100)}},
 	}
 	var text strings.Builder
-	if writeRelease(&text, st); Complete(st) || !strings.Contains(text.String(), "run roboconf back") {
+	if writeRelease(cli.Streams{Out: &text}, st); Complete(st) ||
+		!strings.Contains(text.String(), "run roboconf back") {
 		t.Error(text.String())
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/status"
@@ -21,90 +22,111 @@ import (
 
 func clock(t time.Time) string { return t.Local().Format("15:04:05") }
 
+// Rules prints the alarms, rules, jobs, probes and running commands of a deployment.
 func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool, now time.Time) error {
 	if !running {
-		fmt.Fprintln(s.Out, "the manager is not running, so no rule and no job runs: "+of.Apply()+" starts it")
+		s.Print("the manager is not running, so no rule and no job runs: %s starts it", of.Apply())
 	}
 	if len(a.Rules) == 0 {
-		fmt.Fprintln(s.Out, "there are no rules; see docs/reference/rules.md")
+		s.Print("there are no rules; see docs/reference/rules.md")
 	}
 	if a.Frozen {
-		fmt.Fprintln(s.Out, "all rules are frozen; "+of.CommandWith("do", "thaw rules")+" lets them run again")
+		s.Print("all rules are frozen; %s lets them run again", of.CommandWith("do", "thaw rules"))
 	}
-	writeAlarms(s.Out, of, a.Alarms)
+	writeAlarms(s, of, a.AlarmWords())
 	err := errors.Join(
-		writeColumns(s, "RULE EVENT COMMANDS SEEN RAN RESULT NEXT", ruleRows(a.Rules, now)),
-		writeColumns(s, "JOB TIMES COMMAND RAN RESULT NEXT", jobRows(a.Jobs)),
-		writeColumns(s, "PROBE COMPONENT MEASURES VALUE MIN MAX INSTANCES AGE HISTORY STATE", probeRows(a.Probes, now)),
+		writeColumns(s, ruleRows(s, a.Rules, now), "RULE", "EVENT", "COMMANDS", "SEEN", "RAN", "RESULT", "NEXT"),
+		writeColumns(s, jobRows(s, a.Jobs), "JOB", "TIMES", "COMMAND", "RAN", "RESULT", "NEXT"),
+		writeColumns(s, probeRows(s, a.Probes, now), "PROBE", "COMPONENT", "MEASURES", "VALUE", "MIN", "MAX",
+			"INSTANCES", "AGE", "HISTORY", "STATE"),
 	)
 	for _, r := range a.Rules {
 		if !r.Accepted && !r.Last.IsZero() {
-			fmt.Fprintln(s.Out, of.Complete(observerHint(r)))
+			s.Print(observerHint(of, r))
 		}
 	}
 	for _, r := range a.Runs {
-		text := "waits for its turn"
+		text := i18n.Text("waits for its turn")
 		if !r.Started.IsZero() {
-			text = "runs for " + Ago(r.Started) + ": " + r.Line
+			text = i18n.Textf("runs for %s: %s", Ago(r.Started), r.Line)
 		}
-		if text += "; to end it: " + of.CommandWith("do", shellword.Join("cancel", r.ID)); !running {
+		text = i18n.Textf("%s; to end it: %s", text, of.CommandWith("do", shellword.Join("cancel", r.ID)))
+		if !running {
 			text = "waits for the manager"
 		}
-		fmt.Fprintf(s.Out, "%s, by %s, %s\n", r.Command, strings.TrimSpace(r.Origin+" "+r.By), text)
+		s.Print("%s, by %s, %s", r.Command, r.RunBy(), text)
 	}
 	return err
 }
 
-// writeColumns writes a table without the columns that are empty in all rows. heads are separated by blanks.
-func writeColumns(s cli.Streams, heads string, rows [][]string) error {
+// row is a row of a table.
+type row struct {
+	cells  []string
+	failed int // the column that reports a failure; 0 for none
+}
+
+// resultRow returns a row that ends with the result of the last run, and the next run.
+func resultRow(s cli.Streams, cells []string, result i18n.Text, failed bool, next i18n.Text) row {
+	r := row{cells: append(cells, s.Text(result), s.Text(cmp.Or(next, "-")))}
+	if failed {
+		r.failed = len(cells)
+	}
+	return r
+}
+
+// writeColumns writes a table without the columns that are empty in all rows.
+func writeColumns(s cli.Streams, rows []row, heads ...i18n.Text) error {
 	var head []string
+	var columns []int
 	shown := make([][]string, len(rows))
-	for column, name := range strings.Fields(heads) {
-		if slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
-			head = append(head, name)
-			for i, row := range rows {
-				shown[i] = append(shown[i], cmp.Or(row[column], "-"))
-			}
+	for column, name := range heads {
+		if !slices.ContainsFunc(rows, func(r row) bool { return r.cells[column] != "" }) {
+			continue
+		}
+		head, columns = append(head, s.Text(name)), append(columns, column)
+		for i, r := range rows {
+			shown[i] = append(shown[i], cmp.Or(r.cells[column], "-"))
 		}
 	}
-	return s.Styles().Table(s.Out, head, shown, func(row, column int) theme.Role {
-		if head[column] == "RESULT" && shown[row][column] == string(manager.CommandFailed) {
+	return s.Styles().Table(s.Out, head, shown, func(i, column int) theme.Role {
+		if rows[i].failed > 0 && rows[i].failed == columns[column] {
 			return theme.StateProblem
 		}
 		return theme.Text
 	})
 }
 
-func ruleRows(rules []manager.RuleStatus, now time.Time) (rows [][]string) {
+func ruleRows(s cli.Streams, rules []manager.RuleStatus, now time.Time) (rows []row) {
 	for _, r := range rules {
-		when, then := r.When(), strings.Join(r.Commands, ", ")
+		when, then := r.WhenWords(), i18n.Raw(strings.Join(r.Commands, ", "))
 		if r.Scale != nil {
-			when, then = r.Scale.Reading(), r.Scale.Size()
+			when, then = r.Scale.ReadingWords(), r.Scale.SizeWords()
 		}
-		next := cmp.Or(strings.Join(r.Next(now, clock), "; "), "-")
-		result := string(r.Result.Ending)
+		result, failed := endings[r.Result.Ending], r.Result.Ending == manager.CommandFailed
 		if r.Observed {
-			result = "dry run"
+			result, failed = "dry run", false
 		}
-		rows = append(rows, []string{r.Name, when, then, Ago(r.Event), Ago(r.Last), result, next})
+		cells := []string{r.Name, s.Text(when), s.Text(then), Ago(r.Event), Ago(r.Last)}
+		rows = append(rows, resultRow(s, cells, result, failed, i18n.Join("; ", r.NextWords(now, clock)...)))
 	}
 	return rows
 }
 
-func jobRows(jobs []manager.JobStatus) (rows [][]string) {
+func jobRows(s cli.Streams, jobs []manager.JobStatus) (rows []row) {
 	for _, j := range jobs {
-		next := "-"
+		var next i18n.Text
 		if j.Suspended {
 			next = "suspended"
 		} else if !j.Next.IsZero() {
-			next = j.Next.Local().Format(time.DateTime)
+			next = i18n.Raw(j.Next.Local().Format(time.DateTime))
 		}
-		rows = append(rows, []string{j.Name, j.Times, j.Command, Ago(j.Last), string(j.Result.Ending), next})
+		cells, ending := []string{j.Name, j.Times, j.Command, Ago(j.Last)}, j.Result.Ending
+		rows = append(rows, resultRow(s, cells, endings[ending], ending == manager.CommandFailed, next))
 	}
 	return rows
 }
 
-func probeRows(probes []manager.ProbeStatus, now time.Time) (rows [][]string) {
+func probeRows(s cli.Streams, probes []manager.ProbeStatus, now time.Time) (rows []row) {
 	const chartWidth = 15
 	glyphs := theme.Choose(os.Getenv, true).Glyphs()
 	for _, p := range probes {
@@ -117,10 +139,15 @@ func probeRows(probes []manager.ProbeStatus, now time.Time) (rows [][]string) {
 		}
 		means, _ := p.Series(chartWidth, now)
 		chart, _, _ := widget.Chart(glyphs, means, 1)
-		rows = append(rows, []string{
+		rows = append(rows, row{cells: []string{
 			p.Name(), p.Component, quantity, fmt.Sprintf("%.30s", cmp.Or(p.Value(), "-")), least, most,
-			strconv.Itoa(p.Instances), Ago(p.At), chart[0], strings.Join(p.Notes(), "; "),
-		})
+			strconv.Itoa(p.Instances), Ago(p.At), chart[0], s.Text(i18n.Join("; ", p.NotesWords()...)),
+		}})
 	}
 	return rows
+}
+
+var endings = map[manager.Ending]i18n.Text{
+	manager.CommandDone: "[[result]]done", manager.CommandFailed: "[[result]]failed",
+	manager.CommandSkipped: "[[result]]skipped", manager.CommandCancelled: "[[result]]cancelled",
 }

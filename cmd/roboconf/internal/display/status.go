@@ -32,38 +32,49 @@ func Complete(st api.Status) bool {
 	return len(st.Instances) > 0 && st.Settled() && !st.Rollout.Open() && !notUndone(st)
 }
 
-func Status(s cli.Streams, st api.Status) error {
+// writeSummary prints the lines above the instances.
+func writeSummary(s cli.Streams, st api.Status) {
 	of := appdir.SelectorOfStatus(st)
-	by := "its manager is not running: " + of.Apply() + " starts it"
+	by := i18n.Textf("its manager is not running: %s starts it", of.Apply())
 	if st.Running {
-		by = fmt.Sprintf("managed by process %d", st.Pid)
+		by = i18n.Textf("managed by process %d", st.Pid)
 	}
-	broker := strings.TrimSpace(st.Broker.Kind + " " + st.Broker.Address)
+	s.Print("%s of %s: %s; %s", st.Name, deployment.In(st.Source, st.Environment), StartedCount(st), by)
+	broker := i18n.Raw(strings.TrimSpace(st.Broker.Kind + " " + st.Broker.Address))
 	if st.Broker.Next != "" {
-		broker += ", agents are switching to " + st.Broker.Next
+		broker = i18n.Textf("%s, agents are switching to %s", broker, st.Broker.Next)
 	}
-	fmt.Fprintf(s.Out, "%s of %s: %s; %s\nbroker %s: %s%s; recipes: %s\n", st.Name,
-		deployment.In(st.Source, st.Environment), StartedCount(st), by,
-		broker, st.Broker.State, reasonOf(st.Broker.Reason), map[string]string{deployment.Simulated: "simulated", deployment.Run: "executed"}[st.Recipes])
-	writeRelease(s.Out, st)
+	state := st.Broker.State
+	if st.Broker.Reason != "" {
+		state = i18n.Textf("%s (%s)", state, st.Broker.Reason)
+	}
+	recipes := map[string]i18n.Text{deployment.Simulated: "[[recipes]]simulated", deployment.Run: "[[recipes]]executed"}
+	s.Print("broker %s: %s; recipes: %s", broker, state, recipes[st.Recipes])
+	writeRelease(s, st)
 	if st.Endpoint != "" && st.Environment != "" {
-		fmt.Fprintln(s.Out, "address: "+st.Endpoint)
+		s.Print("address: %s", st.Endpoint)
 	}
 	if end := st.Expires.Local().Format("2006-01-02 15:04"); st.Expires.After(time.Now()) {
-		fmt.Fprintf(s.Out, "machines expire at %s\n", end)
+		s.Print("machines expire at %s", end)
 	} else if !st.Expires.IsZero() {
-		fmt.Fprintf(s.Out, "machines have expired at %s\n", end)
+		s.Print("machines have expired at %s", end)
 	}
 	for _, a := range st.Faults {
-		fmt.Fprintf(s.Out, "fault for %s: %s; end it with %s\n", Ago(a.Since), a.Fault, of.CommandWith("fault", a.Ends))
+		s.Print("fault for %s: %s; end it with %s", Ago(a.Since), a.Fault, of.CommandWith("fault", a.Ends))
 	}
-	writeHolds(s.Out, st, time.Now())
+	writeHolds(s, st, time.Now())
+}
+
+// Status prints a deployment with its instances.
+func Status(s cli.Streams, st api.Status) error {
+	of := appdir.SelectorOfStatus(st)
+	writeSummary(s, st)
 	if len(st.Instances) == 0 {
 		return nil
 	}
 	var rows [][]string
 	for _, i := range st.Instances {
-		rows = append(rows, statusRow(i))
+		rows = append(rows, s.Texts(statusRow(i)...))
 	}
 	err := s.Styles().Table(s.Out, s.Texts("INSTANCE", "COMPONENT", "STATE", "SINCE", "DETAILS"), rows,
 		func(row, column int) theme.Role {
@@ -82,140 +93,143 @@ func Status(s cli.Streams, st api.Status) error {
 	}
 	for _, i := range st.Instances {
 		for _, command := range i.Advice {
-			fmt.Fprintf(s.Out, "%s imports from an application that is not bound: %s\n", i.Path, command)
+			s.Print("%s imports from an application that is not bound: %s", i.Path, command)
 		}
-		if _, err := io.WriteString(s.Out, LastOutput(of, i.Path, i.Output)); err != nil {
+		if _, err := io.WriteString(s.Out, s.Text(LastOutput(of, i.Path, i.Output))); err != nil {
 			return err
 		}
 	}
-	_, err = io.WriteString(s.Out, barrierText(st.Barrier)+TroubleText(st, of, false))
+	_, err = io.WriteString(s.Out, s.Text("%s%s", barrierText(st.Barrier), TroubleText(st, of, false)))
 	return err
 }
 
 // barrierText returns a line for what the states of the instances do not show; "" for nothing.
-func barrierText(b barrier.Result) string {
+func barrierText(b barrier.Result) i18n.Text {
 	switch b.Cause {
 	case barrier.Updating:
-		return b.Path + " is applying its imports; status --wait 1m waits for that\n"
+		return i18n.Textf("%s is applying its imports; status --wait 1m waits for that\n", b.Path)
 	case barrier.ImportMissing:
-		return b.Path + " does not get the exports that it imports; check its connection to the broker\n"
+		return i18n.Textf("%s does not get the exports that it imports; check its connection to the broker\n", b.Path)
 	}
 	return ""
 }
 
 // StartedCount says how many instances are started, as far as that is known.
-func StartedCount(st api.Status) string {
+func StartedCount(st api.Status) i18n.Text {
 	started, all := st.Started()
 	switch unknown := st.Unknown(); {
 	case unknown == 0 && slices.ContainsFunc(st.Instances, updateFailed):
-		return fmt.Sprintf("%d of %d started, but an update failed", started, all)
+		return i18n.Textf("%d of %d started, but an update failed", started, all)
 	case unknown == 0 && st.Outdated() > 0:
-		return fmt.Sprintf("%d of %d started, %d outdated", started, all, st.Outdated())
+		return i18n.Textf("%d of %d started, %d outdated", started, all, st.Outdated())
 	case unknown == 0:
-		return fmt.Sprintf("%d of %d started", started, all)
+		return i18n.Textf("%d of %d started", started, all)
 	case unknown < all:
-		return fmt.Sprintf("%d of %d started, %d %s", started, all, unknown, api.NotKnown)
+		return i18n.Textf("%d of %d started, %d not known", started, all, unknown)
 	}
-	return "the state is " + api.NotKnown.String()
+	return "the state is not known"
 }
 
 // writeHolds writes the alarms, and when the accepted rules that are held can run again.
-func writeHolds(w io.Writer, st api.Status, now time.Time) {
-	writeAlarms(w, appdir.SelectorOfStatus(st), i18n.Strings(st.Alarms))
+func writeHolds(s cli.Streams, st api.Status, now time.Time) {
+	writeAlarms(s, appdir.SelectorOfStatus(st), st.Alarms)
 	for _, r := range st.Rules {
 		switch {
 		case !r.Accepted && !r.Last.IsZero():
-			fmt.Fprintln(w, appdir.SelectorOfStatus(st).Complete(observerHint(r)))
+			s.Print(observerHint(appdir.SelectorOfStatus(st), r))
 		case !r.Accepted || r.Hold == "" || len(r.Asks) > 0:
 		case r.Until.IsZero():
-			fmt.Fprintf(w, "rule %s: no action possible now, because %s\n", r.Name, r.Hold)
+			s.Print("rule %s: no action possible now, because %s", r.Name, r.HoldWords())
 		case r.Until.After(now):
-			fmt.Fprintf(w, "rule %s: next action possible at %s, because %s\n", r.Name, clock(r.Until), r.Hold)
+			s.Print("rule %s: next action possible at %s, because %s", r.Name, clock(r.Until), r.HoldWords())
 		}
 	}
 }
 
 // observerHint reminds of a rule that would have run.
-func observerHint(r manager.RuleStatus) string {
-	return fmt.Sprintf("rule %s only observes (roboconf do accept rules %s)", r.Name, r.Name)
+func observerHint(of appdir.Selector, r manager.RuleStatus) i18n.Text {
+	return i18n.Textf("rule %s only observes (%s)", r.Name, of.CommandWith("do", "accept rules "+r.Name))
 }
 
-func writeAlarms(w io.Writer, of appdir.Selector, alarms []string) {
+func writeAlarms(s cli.Streams, of appdir.Selector, alarms []i18n.Text) {
 	for _, text := range alarms {
-		fmt.Fprintln(w, manager.Alarm{Text: i18n.Pending(of.Complete(text))}.Words())
+		fmt.Fprintln(s.Out, of.Complete(s.Text(manager.Alarm{Text: text}.Words())))
 	}
 }
 
 // statusRow is the line of an instance: path, component, state, since when, and what else matters.
-func statusRow(i api.Instance) []string {
-	details := strings.TrimSpace(addressDetails(i) + " " + conditionDetails(i))
+func statusRow(i api.Instance) []i18n.Text {
+	details := []i18n.Text{addressDetails(i), conditionDetails(i)}
 	if p := i.Progress; p != nil && i.Problem == "" && !i.Unknown {
-		details = strings.TrimSpace(details + " " + p.Activity.String() + " for " + api.Elapsed(time.Since(p.Since)))
+		details = append(details, i18n.Textf("[[activity]]%s for %s", p.Activity, api.Elapsed(time.Since(p.Since))))
 	} else if i.State != lifecycle.DeployedStarted && len(i.Waits) > 0 && i.Problem == "" && i.Unreachable == nil {
-		details = strings.TrimSpace(details + " " + strings.TrimSpace(i.Waits[0].String()))
+		details = append(details, i.Waits[0])
 	}
 	state, since := i.Now()
 	if i.Unknown {
-		details, since = strings.TrimSpace(details+" was "+i.State.Word()), time.Time{}
+		details, since = append(details, i18n.Textf("[[state]]was %s", i.State)), time.Time{}
 	} else if u := i.Unreachable; u != nil && !i.Machine {
-		details = strings.TrimSpace(details + " was " + i.State.Word() + "; its machine " + u.Machine + " does not answer")
+		details = append(details, i18n.Textf("was %s; its machine %s does not answer", i.State, u.Machine))
 	}
 	if len(i.UsesUnreachable) > 0 {
-		details = strings.TrimSpace(details + " uses an unreachable " + strings.Join(i.UsesUnreachable, ", "))
+		details = append(details, i18n.Textf("uses an unreachable %s", strings.Join(i.UsesUnreachable, ", ")))
 	}
-	return []string{i.Path, i.Component, cmp.Or(i.Condition, state).String(), Ago(since), cmp.Or(details, "-")}
+	return []i18n.Text{
+		i18n.Raw(i.Path), i18n.Raw(i.Component), cmp.Or(i.Condition, state), i18n.Raw(Ago(since)),
+		cmp.Or(i18n.Join(" ", details...), "-"),
+	}
 }
 
 // addressDetails returns the address that a machine announces, and those at which users reach it.
-func addressDetails(i api.Instance) string {
+func addressDetails(i api.Instance) i18n.Text {
 	outside := Addresses(i.Published)
 	if outside == nil {
-		outside = i.Endpoints
+		outside = i18n.RawAll(i.Endpoints)
 	}
 	if outside == nil && i.PublicAddress != "" && i.PublicAddress != i.Address {
-		outside = []string{"public: " + i.PublicAddress}
+		outside = []i18n.Text{i18n.Textf("public: %s", i.PublicAddress)}
 	}
-	details := i.Address
+	details := i18n.Raw(i.Address)
 	if i.Node != "" {
-		details += " on " + i.Node
+		details = i18n.Join(" ", details, i18n.Textf("[[node]]on %s", i.Node))
 	}
 	for _, a := range outside {
-		details += " (" + a + ")"
+		details = i18n.Join(" ", details, i18n.Textf("(%s)", a))
 	}
 	return details
 }
 
 // conditionDetails says why an instance has failed, drains or is outdated, and its part in a rollout.
-func conditionDetails(i api.Instance) string {
-	var parts []string
-	if NamesCause(i.Problem.String(), i.Cause) {
+func conditionDetails(i api.Instance) i18n.Text {
+	var parts []i18n.Text
+	if NamesCause(i.Problem, i.Cause) {
 		i.Cause.Output = ""
 	}
 	switch {
 	case i.Problem == "" && i.Details == "" && i.Crashes > 1:
-		parts = append(parts, fmt.Sprintf("%d crashes", i.Crashes))
+		parts = append(parts, i18n.Textf("%d crashes", i.Crashes))
 	case i.Problem == "":
-		parts = append(parts, i.Details.String())
+		parts = append(parts, i.Details)
 	case i.Crashes > 1:
-		parts = append(parts, fmt.Sprintf("%s; %d crashes", i.Problem, i.Crashes), i.Cause.Output)
+		parts = append(parts, i18n.Textf("%s; %d crashes", i.Problem, i.Crashes), i18n.Raw(i.Cause.Output))
 	default:
-		parts = append(parts, i.Problem.String(), i.Cause.Output)
+		parts = append(parts, i.Problem, i18n.Raw(i.Cause.Output))
 	}
 	switch {
 	case i.Age != "" && i.Release.Number != 0:
-		parts = append(parts, fmt.Sprintf("%s, runs %s", i.Age, i.Release))
+		parts = append(parts, i18n.Textf("%s, runs %s", present.Age(i.Age), i.Release))
 	case i.Upgrade != "" && i.Release.Number != 0:
-		parts = append(parts, "runs "+i.Release.String())
+		parts = append(parts, i18n.Textf("[[release]]runs %s", i.Release))
 	default:
-		parts = append(parts, string(i.Age))
+		parts = append(parts, present.Age(i.Age))
 	}
 	if i.Weight != nil {
-		parts = append(parts, fmt.Sprintf("weight %d", *i.Weight))
+		parts = append(parts, i18n.Textf("weight %d", *i.Weight))
 	}
 	if i.Surge {
 		parts = append(parts, "surge copy")
 	}
-	return strings.Join(slices.DeleteFunc(parts, func(text string) bool { return text == "" }), "; ")
+	return i18n.Join("; ", parts...)
 }
 
 // conditionRole returns the look of the state of an instance.
@@ -230,39 +244,32 @@ func conditionRole(i api.Instance) theme.Role {
 }
 
 // LastOutput formats the last output of a failed recipe; "" if there is none.
-func LastOutput(of appdir.Selector, path string, lines []string) string {
+func LastOutput(of appdir.Selector, path string, lines []string) i18n.Text {
 	if len(lines) == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("last output of %s (show all: %s):\n", path, of.CommandWith("logs", shellword.Join(path)))
+	text := ""
 	for _, l := range lines {
 		text += "  " + sanitize.Colored(l) + "\n"
 	}
-	return text
+	return i18n.Textf("last output of %s (show all: %s):\n%s", path, of.CommandWith("logs", shellword.Join(path)), text)
 }
 
 // Addresses returns the addresses on this host of the published ports of a machine, see deployment.Published.
-func Addresses(published string) []string {
-	var all []string
+func Addresses(published string) []i18n.Text {
+	var all []i18n.Text
 	for _, port := range strings.Fields(published) {
 		outside, inside, _ := strings.Cut(port, "->")
 		if !slices.Contains(notHTTP, inside) {
 			outside = "http://" + outside
 		}
-		all = append(all, fmt.Sprintf("port %s: %s", inside, outside))
+		all = append(all, i18n.Textf("port %s: %s", inside, outside))
 	}
 	return all
 }
 
 // notHTTP are the usual ports of databases, queues and debuggers.
 var notHTTP = []string{"1433", "1883", "3306", "5432", "5672", "5678", "6379", "9092", "9229", "11211", "27017"}
-
-func reasonOf(reason string) string {
-	if reason == "" {
-		return ""
-	}
-	return " (" + reason + ")"
-}
 
 // Ago formats the time since a moment, in one unit.
 func Ago(since time.Time) string {
@@ -284,45 +291,42 @@ func Ago(since time.Time) string {
 func StateRole(s lifecycle.State) theme.Role { return pane.LookOf(theme.Plain(), s).Role }
 
 // NamesCause reports whether the text of a failure has the line of its cause, as for the program of an image.
-func NamesCause(failure string, c lifecycle.Cause) bool {
-	return c.Output != "" && strings.Contains(failure, c.Output)
+func NamesCause(failure i18n.Text, c lifecycle.Cause) bool {
+	return c.Output != "" && strings.Contains(failure.String(), c.Output)
 }
 
-func NotStarted(of appdir.Selector, i api.Instance) string {
+// NotStarted returns the lines that say why an instance is not started.
+func NotStarted(of appdir.Selector, i api.Instance) i18n.Text {
 	state, _ := i.Now()
-	text := fmt.Sprintf("%s is %s", i.Path, state)
+	head := i18n.Textf("[[state]]%s is %s", i.Path, state)
 	if i.Service && i.Problem != "" && i.State == lifecycle.Unresolved && i.Condition != "" { // between two tries
-		text = i.Path + " has failed"
+		head = i18n.Textf("%s has failed", i.Path)
 	}
-	if i.Problem != "" {
-		text += ": " + i.Problem.String()
-	}
-	for _, why := range i.Waits {
-		text += "\n  " + why.String()
-	}
+	lines := append([]i18n.Text{i18n.Join(": ", head, i.Problem)}, i.Waits...)
 	for _, command := range i.Advice {
-		text += "\n  → " + command.String()
+		lines = append(lines, i18n.Textf("→ %s", command))
 	}
-	return text + "\n" + LastOutput(of, i.Path, i.Output)
+	return i18n.Textf("%s\n%s", i18n.Join("\n  ", lines...), LastOutput(of, i.Path, i.Output))
 }
 
 // CostsLine says which machines cost money, and how that ends; "" if none does.
-func CostsLine(w api.Waiting, of appdir.Selector) string {
-	if present.Costs(w).String() == "" {
+func CostsLine(w api.Waiting, of appdir.Selector) i18n.Text {
+	costs := present.Costs(w)
+	if costs == "" {
 		return ""
 	}
-	return present.Costs(w).String() + "; to end that, run " + of.Command("destroy")
+	return i18n.Textf("%s; to end that, run %s", costs, of.Command("destroy"))
 }
 
 // TroubleText returns why machines are silent, and with costs which machines cost money.
-func TroubleText(st api.Status, of appdir.Selector, costs bool) (text string) {
+func TroubleText(st api.Status, of appdir.Selector, costs bool) i18n.Text {
 	w := st.Waiting()
-	lines := planline.Strings(slices.Concat(present.Troubles(w)...))
+	lines := planline.Texts(slices.Concat(present.Troubles(w)...))
 	if line := CostsLine(w, of); line != "" && (costs || len(lines) > 0) {
 		lines = append(lines, line)
 	}
-	for _, line := range lines {
-		text += line + "\n"
+	if len(lines) == 0 {
+		return ""
 	}
-	return text
+	return i18n.Textf("%s\n", i18n.Join("\n", lines...))
 }

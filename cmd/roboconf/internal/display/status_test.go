@@ -39,7 +39,7 @@ func TestStatusOfUnreachableInstances(t *testing.T) {
 // The status has the alarms, and says when a rule that is held can run.
 func TestStatusOfHeldRules(t *testing.T) {
 	soon := time.Now().Add(time.Hour)
-	st := api.Status{Name: "Shop", Alarms: i18n.PendingAll([]string{"nothing is repaired"}), Rules: []manager.RuleStatus{
+	st := api.Status{Name: "Shop", Alarms: []i18n.Text{"nothing is repaired"}, Rules: []manager.RuleStatus{
 		{Name: "grow", Accepted: true, Hold: "its sleep period is 2h0m0s", Until: soon},
 		{Name: "heal", Accepted: true, Hold: "all rules are frozen"},
 		{Name: "late", Accepted: true, Hold: "its sleep period is 1s", Until: soon.Add(-2 * time.Hour)},
@@ -77,7 +77,7 @@ func TestStatusOfStoredStates(t *testing.T) {
 }
 
 func TestAStartedServiceShowsItsCrashes(t *testing.T) {
-	if got := conditionDetails(api.Instance{State: lifecycle.DeployedStarted, Crashes: 4}); got != "4 crashes" {
+	if got := conditionDetails(api.Instance{State: lifecycle.DeployedStarted, Crashes: 4}); got.String() != "4 crashes" {
 		t.Errorf("the details are %q", got)
 	}
 }

@@ -179,7 +179,7 @@ func (h Host) agent(ctx context.Context) api.Requirement {
 		return n
 	}
 	if why := containerProblem(self); why != "" {
-		n.Problem, n.Fix = i18n.Pending(why), "build it for Linux with CGO_ENABLED=0 (make build); machines "+
+		n.Problem, n.Fix = why, "build it for Linux with CGO_ENABLED=0 (make build); machines "+
 			"that are processes do not need this"
 		return n
 	}
@@ -188,7 +188,7 @@ func (h Host) agent(ctx context.Context) api.Requirement {
 }
 
 // containerProblem explains why a program cannot run in containers; "" if it can.
-func containerProblem(program string) string {
+func containerProblem(program string) i18n.Text {
 	f, err := elf.Open(program)
 	if err != nil {
 		return "it cannot run in containers, because it is not a Linux program"

@@ -54,7 +54,8 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 		before := Check(t.Context(), h)
 		worsen(&h)
 		for i, n := range Check(t.Context(), h) {
-			if n.Name.String() == name && (n.Fine() || n.Fix == "" || strings.Contains(n.Fix.String(), "\n") || n.Found != "") {
+			if n.Name.String() == name && (n.Fine() || n.Fix == "" || strings.Contains(n.Fix.String(), "\n") ||
+				n.Found != "") {
 				t.Errorf("%s lacks something: %+v", name, n)
 			}
 			if n.Name.String() != name && n.Fine() != before[i].Fine() {
@@ -64,7 +65,7 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 	}
 	h := goodHost(t)
 	program, _ := h.self()
-	if why := containerProblem(program); !strings.Contains(why, "not a Linux program") {
+	if why := containerProblem(program); !strings.Contains(why.String(), "not a Linux program") {
 		t.Errorf("a script would be the agent of a container: %q", why)
 	}
 	h.env = func(name string) string { return map[string]string{"TERM": "linux", "XDG_STATE_HOME": program}[name] }

@@ -30,7 +30,7 @@ type Build struct {
 	Dir, Environment string
 	Choices          api.Choices
 	Trust            bool // builds may read outside of the project
-	Progress         func(string)
+	Progress         func(i18n.Text)
 }
 
 // HasImages reports whether an application has something to build or pull. It has not if its files are invalid.
@@ -80,7 +80,7 @@ func (b Build) request(t *template.Template) build.Request {
 	source := trust.Folder(b.Dir)
 	return build.Request{
 		Template: t, Source: source, Project: deployment.ProjectOf(source), Environment: b.Environment,
-		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: func(t i18n.Text) { b.Progress(t.String()) },
+		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: b.Progress,
 	}
 }
 

@@ -84,7 +84,7 @@ func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []
 	make := e.Prepare
 	if clean {
 		make = e.Renew
-		if err := e.CleanBase(ctx, func(t i18n.Text) { s.Report(t.String()) }); errors.Is(err, docker.ErrNoClean) {
+		if err := e.CleanBase(ctx, s.Report); errors.Is(err, docker.ErrNoClean) {
 			s.Say("%v: building the normal base image instead", err)
 		} else if err != nil {
 			return i18n.Errorf("build a clean base image: %w", err)
@@ -94,7 +94,7 @@ func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []
 		if clean && i.Tag == docker.Base().Tag {
 			make = e.Prepare // it was just built
 		}
-		tag, err := make(ctx, i, func(t i18n.Text) { s.Report(t.String()) })
+		tag, err := make(ctx, i, s.Report)
 		if err != nil {
 			return err
 		}
@@ -198,7 +198,7 @@ func imageSave(s cli.Streams) *cobra.Command {
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				return cli.WriteWhole(args[0],
 					func(to io.Writer) error {
-						return e.Save(cmd.Context(), to, tags, func(t i18n.Text) { s.Report(t.String()) })
+						return e.Save(cmd.Context(), to, tags, s.Report)
 					})
 			})
 		},
@@ -218,7 +218,7 @@ func imageLoad(s cli.Streams) *cobra.Command {
 			}
 			defer f.Close()
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
-				tags, err := e.Load(cmd.Context(), f, func(t i18n.Text) { s.Report(t.String()) })
+				tags, err := e.Load(cmd.Context(), f, s.Report)
 				if err != nil {
 					return i18n.Errorf("%s: %w", args[0], err)
 				}

@@ -58,7 +58,7 @@ func imagePush(s cli.Streams) *cobra.Command {
 
 func pushImages(ctx context.Context, s cli.Streams, e *docker.Engine, images map[string]docker.Image) error {
 	for _, name := range slices.Sorted(maps.Keys(images)) {
-		tag, err := e.Prepare(ctx, images[name], func(t i18n.Text) { s.Report(t.String()) })
+		tag, err := e.Prepare(ctx, images[name], s.Report)
 		if err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (b Build) Push(ctx context.Context) error {
 	}
 	return withEngine(ctx, func(e *docker.Engine) error {
 		for _, name := range slices.Sorted(maps.Keys(images)) {
-			b.Progress("pushing " + name)
+			b.Progress(i18n.Textf("pushing %s", name))
 			var output strings.Builder
 			if err := pushImage(ctx, e, images[name], name, &output); err != nil {
 				lines := strings.Split(strings.TrimSpace(output.String()), "\n")

@@ -220,7 +220,7 @@ func connectRestored(
 ) (_ *client.Client, end func(), err error) {
 	var r *remote.Application
 	if environment != "" {
-		if r, err = h.OpenRemote(dir, environment, remote.Options{Progress: func(t i18n.Text) { s.Report(t.String()) }}); err != nil {
+		if r, err = h.OpenRemote(dir, environment, remote.Options{Progress: s.Report}); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -248,11 +248,12 @@ func connectRestored(
 }
 
 // send restores the backup. After a question it begins again, which the client cannot do with a body.
-func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines bool, progress func(string)) error {
+func (b backupFile) send(ctx context.Context, c client.Client, withoutMachines bool, progress func(i18n.Text)) error {
 	ask := c.Confirm
 	for c.Confirm = nil; ; {
 		q := api.RestoreRequest{Body: api.Body{Content: b.open()}, WithoutMachines: withoutMachines}
-		err := client.Stream(ctx, &c, api.PostRestore, q, func(r api.Report) error { progress(r.Text.String()); return nil })
+		err := client.Stream(ctx, &c, api.PostRestore, q,
+			func(r api.Report) error { progress(r.Text); return nil })
 		if !errors.Is(err, api.ErrConfirm) {
 			return err
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/tui/theme"
@@ -89,17 +88,15 @@ func writeHealthJSON(s cli.Streams, needs []api.Requirement) error {
 
 // writeHealth prints a line for each check, and a solution below each problem.
 func writeHealth(s cli.Streams, needs []api.Requirement) error {
-	lang := s.Language()
 	looks := s.Styles()
 	for _, n := range needs {
 		sign := looks.Paint(theme.Good, "ok")
 		if !n.Fine() {
 			sign = looks.Paint(theme.Severe, "--")
 		}
-		text := sign + "  " + locale.In(lang, "%s: %s", locale.Say(lang, n.Name.String()),
-			locale.Say(lang, cmp.Or(n.Problem, n.Found).String())) + "\n"
+		text := sign + "  " + s.Text("%s: %s\n", n.Name, cmp.Or(n.Problem, n.Found))
 		if n.Fix != "" {
-			text += "    " + locale.Say(lang, n.Fix.String()) + "\n"
+			text += s.Text("    %s\n", n.Fix)
 		}
 		if _, err := io.WriteString(s.Cleaned().Out, text); err != nil {
 			return err

@@ -62,7 +62,7 @@ func takeDown(cmd *cobra.Command, s cli.Streams, h *reach.Host, args []string, v
 			return err
 		}
 	}
-	d, disconnect, err := h.Connect(what, remote.Options{Progress: func(t i18n.Text) { s.Report(t.String()) }}, nil)
+	d, disconnect, err := h.Connect(what, remote.Options{Progress: s.Report}, nil)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func mayHaveVolumes(h *reach.Host, dir, name string, remove bool) bool {
 
 // remove removes the application, and says how that went.
 func remove(ctx context.Context, s cli.Streams, d reach.Deployed, q api.RemovalRequest) error {
-	removal, err := d.Remove(ctx, q, func(t i18n.Text) { s.Report(t.String()) })
+	removal, err := d.Remove(ctx, q, s.Report)
 	switch {
 	case errors.Is(err, api.ErrMistaken):
 		s.Say("%v", err)

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -98,7 +98,7 @@ func awaitMachine(ctx context.Context, s cli.Streams, f reach.Deployed, path str
 	st, err := f.Status(ctx)
 	for _, i := range st.Instances {
 		if i.UpdateFailed || !i.Started() && (strings.HasPrefix(i.Path+"/", path+"/") || !i.Machine && i.Problem != "") {
-			fmt.Fprint(s.Out, display.NotStarted(f.Selector(), i))
+			fmt.Fprint(s.Out, s.Text(display.NotStarted(f.Selector(), i)))
 			err = cli.ErrProblems
 		}
 	}
@@ -110,8 +110,7 @@ func writeDrifts(s cli.Streams, list []api.Drift) error {
 		s.Say("no drift: the machines are as they were made")
 	}
 	for _, d := range list {
-		if _, err := fmt.Fprintln(s.Out, locale.Say(s.Language(),
-			fmt.Sprintf("%s: %s is %s, not %s", d.Path, d.What, d.Has, d.Want))); err != nil {
+		if _, err := fmt.Fprintln(s.Out, s.Text(present.Drift(d))); err != nil {
 			return err
 		}
 	}

@@ -34,7 +34,7 @@ func ManagersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				d, err := h.ConnectTo(cmd.Context(), f)
 				fresh := false
 				if err == nil {
-					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, func(t i18n.Text) { s.Report(t.String()) })
+					fresh, err = d.Manage(cmd.Context(), api.ManagerRequest{Known: true}, s.Report)
 				}
 				if err != nil {
 					wrong = errors.Join(wrong, i18n.Errorf("%s: %w", deployment.In(f.Name, f.Environment), err))

@@ -120,7 +120,7 @@ func writeOrphans(s cli.Streams, format string, list []api.Orphan, listErr error
 }
 
 func describeOrphan(lang diag.Language, o api.Orphan) string {
-	text := locale.In(lang, "%s %s of %s", locale.Say(lang, o.Kind), o.ID, o.Path)
+	text := locale.In(lang, "%s %s of %s", i18n.FromKey(o.Kind), o.ID, o.Path)
 	add := func(says bool, more i18n.Text, args ...any) {
 		if says {
 			text += "  " + locale.In(lang, more, args...)

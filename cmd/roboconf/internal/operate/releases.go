@@ -3,9 +3,7 @@ package operate
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -13,10 +11,10 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment/release"
-	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -54,7 +52,8 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			for _, r := range list {
 				rows = append(rows, []string{
 					strconv.Itoa(r.Number), r.Applied.Local().Format(time.DateTime), cmp.Or(r.By, "-"),
-					cmp.Or(r.Version, "-"), resultOf(r), changesOf(r),
+					cmp.Or(r.Version, "-"), s.Text(present.ReleaseState(r)),
+					s.Text(present.ReleaseChanges(r, template.LockFile)),
 				})
 			}
 			head := s.Texts("RELEASE", "APPLIED", "BY", "VERSION", "RESULT", "CHANGES")
@@ -70,40 +69,4 @@ func HistoryCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
 	return cmd
-}
-
-// resultOf says what became of a release, or how far its rollout is.
-func resultOf(r api.Release) string {
-	text := string(r.Result)
-	if r.Rollout != nil {
-		switch text = string(r.Rollout.State); {
-		case r.Rollout.Failed:
-			text = string(api.ReleaseFailed)
-		case r.Rollout.State == manager.RolloutRunning:
-			text = "rolling out"
-		}
-		done, all := r.Rollout.Progress()
-		text += fmt.Sprintf(" %d/%d", done, all)
-	} else if r.Result == api.ReleasePending {
-		text = "starting"
-	}
-	if r.Current {
-		text += ", current"
-	}
-	return text
-}
-
-// changesOf says how a release differs from the one before it.
-func changesOf(r api.Release) string {
-	const most = 2
-	if at := slices.Index(r.Changes, template.LockFile); at >= 0 { // users have no such file
-		r.Changes = slices.Replace(slices.Clone(r.Changes), at, at+1, "images or their settings")
-	}
-	switch {
-	case r.Returns != 0:
-		return fmt.Sprintf("back to release %d", r.Returns)
-	case r.Changed > most:
-		return fmt.Sprintf("%s (+%d)", strings.Join(r.Changes[:min(most, len(r.Changes))], ", "), r.Changed-most)
-	}
-	return cmp.Or(strings.Join(r.Changes, ", "), "-")
 }

@@ -216,7 +216,7 @@ func (o runOptions) await(ctx context.Context, s cli.Streams, f reach.Deployed, 
 	s.Print("not in the requested state: %s", somePaths(open))
 	for _, i := range st.Instances {
 		if slices.Contains(open, i.Path) {
-			fmt.Fprint(s.Out, display.NotStarted(of, i))
+			fmt.Fprint(s.Out, s.Text(display.NotStarted(of, i)))
 		}
 	}
 	return cli.ErrProblems

@@ -89,7 +89,7 @@ const pollTimeout = 2 * time.Second
 // read returns the status of the chosen deployments, and an error for those that cannot be read. With --wait, it polls
 // until everything is started.
 func (o statusOptions) read(
-	ctx context.Context, h *reach.Host, args []string, progress func(string),
+	ctx context.Context, h *reach.Host, args []string, progress func(i18n.Text),
 ) ([]api.Status, error) {
 	end := time.Now().Add(o.wait)
 	tick := time.NewTicker(100 * time.Millisecond)
@@ -127,7 +127,7 @@ func (o statusOptions) read(
 			return all, err
 		}
 		if !told && errors.Is(err, api.ErrUnresponsive) {
-			progress(err.Error())
+			progress(i18n.FromError(err))
 			told = true
 		}
 		select {

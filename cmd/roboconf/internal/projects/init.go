@@ -276,7 +276,7 @@ func TellIfOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text 
 
 // tellIfInitOutdated is TellIfOutdated for what init wrote.
 func tellIfInitOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
-	line := i18n.Pending(scaffold.Outdated(ctx, model, os.LookupEnv))
+	line := scaffold.Outdated(ctx, model, os.LookupEnv)
 	if line != "" {
 		line = i18n.Textf("%s; update the model with: %s", line, initLine(workspace.RootOf(model)))
 		s.Say("%s", line)

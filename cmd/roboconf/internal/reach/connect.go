@@ -28,6 +28,7 @@ type Deployed struct {
 	Manager                   *remote.Manager     // nil without a login
 }
 
+// Selector names the deployment in advised commands.
 func (d Deployed) Selector() appdir.Selector { return appdir.SelectorOf(d.Source, d.Environment) }
 
 // LocalGateway returns the gateway of this host for an application, see server.Gateway.
@@ -132,7 +133,7 @@ func (h *Host) ConnectCommand(reference string) (Deployed, error) {
 	if d, known := h.known[reference]; known {
 		return d, nil
 	}
-	d, disconnect, err := h.Connect(reference, remote.Options{Progress: func(t i18n.Text) { h.Progress(t.String()) }}, nil)
+	d, disconnect, err := h.Connect(reference, remote.Options{Progress: h.Progress}, nil)
 	if err == nil {
 		if h.known == nil {
 			h.known = map[string]Deployed{}

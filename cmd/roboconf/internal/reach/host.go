@@ -26,7 +26,7 @@ type Host struct {
 	// NewHandler returns a handler by its name; nil if there is none.
 	NewHandler func(name string) target.Proposer
 	// Progress receives what takes time while a connection is made.
-	Progress func(string)
+	Progress func(i18n.Text)
 
 	known   map[string]Deployed // by reference
 	closers []func() error
@@ -73,10 +73,11 @@ const ServeWord = "__serve"
 
 // LabKind is a choice of --machines and --recipes that the terminal offers.
 type LabKind struct {
-	Name, Key, Title string
-	Destination      string // its title in the list of destinations; "" if it is not listed there
-	Machines         platform.Kind
-	Recipes          string
+	Name, Key   string
+	Title       i18n.Text
+	Destination i18n.Text // its title in the list of destinations; "" if it is not listed there
+	Machines    platform.Kind
+	Recipes     string
 }
 
 // At returns the deployments below a root, see deployment.Root.

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/tui/theme"
 )
 
 // ConfirmHelp is the paragraph of the help of commands that have --confirm.
@@ -61,14 +62,14 @@ func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 		if terminal == nil {
 			return "", i18n.Errorf("%w; if that is right, add --confirm %s", question, shellword.Join(environment))
 		}
-		for line := range strings.Lines(api.Arg(question, "steps")) {
-			if step, is := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "  "); is {
-				line = "  " + s.ErrStyles().Step(step)
+		for line := range strings.Lines(s.Text(api.ArgText(question, "steps"))) {
+			if step, is := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "  - "); is {
+				line = "  " + s.ErrStyles().Sign(theme.Severe, "- "+step)
 			}
 			s.Say("%s", strings.TrimSuffix(line, "\n"))
 		}
-		const text = "This will %s in %s. To do it, type %[2]s: "
-		fmt.Fprint(s.Err, s.Clean(fmt.Sprintf(text, api.Arg(question, "action"), environment)))
+		const text i18n.Text = "This will %s in %s. To do it, type %[2]s: "
+		fmt.Fprint(s.Err, s.Clean(s.Text(text, api.ArgText(question, "action"), environment)))
 		return cli.ReadLine(ctx, terminal, nil)
 	}
 }

@@ -10,9 +10,10 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -36,7 +37,7 @@ const overtime = time.Second
 func (o *rolloutOptions) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.from, "from", "", "simulate the rollout from the application in this folder to DIR")
 	cmd.Flags().StringVar(&o.to, "to", "", "with --from: use the rollout file and the values of this environment")
-	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "with --from: "+up.AtOnceHelp)
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "with --from: "+cli.AtOnceHelp)
 	cli.DurationFlag(cmd, &o.budget, "budget", 0, "with --from: end after about this real time (default: "+
 		"try all faults)")
 	appdir.CompleteEnvironments(cmd, "to")
@@ -92,7 +93,7 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	want := plan.Want{App: next.App, Recipes: managerd.RecipesOf(next), Start: true, Resume: true, AtOnce: o.atOnce}
 	begun := time.Now()
 	settings.Abandon = func() bool { return o.budget > 0 && time.Since(begun) > o.budget+overtime }
-	result, err := cli.Interruptible(ctx, func() up.SimulatedRollout {
+	result, err := cli.Interruptible(ctx, func() simulatedRollout {
 		scene := rehearsal.Between(old.App, settings, want)
 		scene.Enough = func() bool { return o.budget > 0 && time.Since(begun) > o.budget }
 		return simulateRollout(scene)
@@ -103,7 +104,7 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	if o.format == "json" {
 		err = cli.WriteJSON(s.Out, result, "")
 	} else {
-		result.Print(s)
+		result.print(s.Cleaned())
 	}
 	if err == nil && !result.OK {
 		return cli.ErrProblems
@@ -111,12 +112,13 @@ func (o simOptions) runRollout(ctx context.Context, s cli.Streams, dir string) e
 	return err
 }
 
-func simulateRollout(scene rehearsal.Scene) up.SimulatedRollout {
+func simulateRollout(scene rehearsal.Scene) simulatedRollout {
 	if scene.Abandoned {
-		return up.SimulatedRollout{Lines: []string{}, Rehearsal: &api.Rehearsal{Abandoned: true}}
+		return simulatedRollout{Lines: []string{}, Rehearsal: &api.Rehearsal{Abandoned: true}}
 	}
 	p := scene.Plan
-	result := up.SimulatedRollout{OK: p.Empty(), Lines: append([]string{}, planline.Strings(append(p.Notes(), p.Lines()...))...)}
+	result := simulatedRollout{OK: p.Empty(), plan: append(p.Notes(), p.Lines()...)}
+	result.Lines = append([]string{}, planline.Strings(result.plan)...)
 	if p.Conflict != nil {
 		result.Conflict = rehearsal.Refusal(scene)
 	} else if len(p.Steps) > 0 {
@@ -125,4 +127,29 @@ func simulateRollout(scene rehearsal.Scene) up.SimulatedRollout {
 		result.OK = len(p.Refused)+len(r.Violations) == 0 && r.Unfinished == "" && r.Started == r.Of && !r.Abandoned
 	}
 	return result
+}
+
+// simulatedRollout is the result of sim --from.
+type simulatedRollout struct {
+	OK        bool           `json:"ok"`
+	Lines     []string       `json:"lines"` // of the plan
+	Conflict  *api.Conflict  `json:"conflict,omitempty"`
+	Rehearsal *api.Rehearsal `json:"rehearsal,omitempty"`
+
+	plan []planline.Line
+}
+
+func (r simulatedRollout) print(s cli.Streams) {
+	if r.Rehearsal != nil {
+		display.PlanLines(s, present.Visitor(r.Rehearsal.Visitor))
+	}
+	display.PlanLines(s, r.plan)
+	switch {
+	case r.Conflict != nil:
+		display.Conflict(s, *r.Conflict)
+	case r.Rehearsal != nil:
+		display.Rehearsal(s, *r.Rehearsal, true)
+	case r.OK:
+		s.Print("nothing to do, both folders give the same deployment")
+	}
 }

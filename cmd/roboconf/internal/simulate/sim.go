@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/trace"
 )
@@ -97,7 +98,7 @@ func (o simOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir s
 		report.Failed[i] = o.scenario + ": " + f
 	}
 	if o.trace != "" {
-		if err := saveTrace(o.trace, report.Trace); err != nil {
+		if err := saveTrace(o.trace, report.Trace, s.Language()); err != nil {
 			return err
 		}
 	}
@@ -169,9 +170,14 @@ func reportRunJSON(s cli.Streams, r *simulator.Report) error {
 	return cli.WriteJSON(s.Out, out, "")
 }
 
-func saveTrace(file string, t *trace.Trace) error {
+// saveTrace writes a trace in English. For another language, it adds what the terminal needs to translate it.
+func saveTrace(file string, t *trace.Trace, lang diag.Language) error {
+	write := t.WriteJSON
+	if lang != diag.English {
+		write = t.WriteTranslatable
+	}
 	var b strings.Builder
-	if err := t.WriteJSON(&b); err != nil {
+	if err := write(&b); err != nil {
 		return err
 	}
 	return workspace.ReplaceFile(file, b.String())

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -111,9 +110,10 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 	}
 	state, since := e.Now()
 	return whyView{
-		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state.String(),
-		Since: &since, Started: e.Started(), Reasons: i18n.Strings(e.Reasons), Advice: i18n.Strings(e.Advice),
-		Condition: e.Condition.String(), Upgrade: e.Upgrade, Release: e.Release,
+		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state,
+		Since: &since, Started: e.Started(), Reasons: e.Reasons, Advice: e.Advice,
+		Condition: e.Condition, Upgrade: e.Upgrade, Release: e.Release,
+		unknown: e.Unknown, problem: e.State == lifecycle.Problem && (e.Machine || e.Unreachable == nil),
 	}, true, nil
 }
 
@@ -135,25 +135,27 @@ const limit = 24 * time.Hour
 
 // whyView is the answer, from the model and from a run.
 type whyView struct {
-	Path      string     `json:"path"`
-	Component string     `json:"component"`
-	Parent    string     `json:"parent,omitempty"`
-	Needs     []needView `json:"needs"`
-	Started   bool       `json:"started"`
-	After     string     `json:"after,omitempty"` // virtual time of its start
-	Reasons   []string   `json:"reasons"`
-	Advice    []string   `json:"advice"`
-	Cure      []string   `json:"cure,omitempty"`      // the smallest list of changes after which it starts
-	CureAfter string     `json:"cureAfter,omitempty"` // virtual time until it starts after these changes
+	Path      string      `json:"path"`
+	Component string      `json:"component"`
+	Parent    string      `json:"parent,omitempty"`
+	Needs     []needView  `json:"needs"`
+	Started   bool        `json:"started"`
+	After     string      `json:"after,omitempty"` // virtual time of its start
+	Reasons   []i18n.Text `json:"reasons"`
+	Advice    []i18n.Text `json:"advice"`
+	Cure      []i18n.Text `json:"cure,omitempty"`      // the smallest list of changes after which it starts
+	CureAfter string      `json:"cureAfter,omitempty"` // virtual time until it starts after these changes
 	// Deployed is the name of the deployment that answered; "" for a simulation. State and Since describe the
 	// instance there.
 	Deployed string     `json:"deployed,omitempty"`
-	State    string     `json:"state,omitempty"`
+	State    i18n.Text  `json:"state,omitempty"`
 	Since    *time.Time `json:"since,omitempty"`
 	// Condition, Upgrade and Release are those of api.Instance.
-	Condition string          `json:"condition,omitempty"`
+	Condition i18n.Text       `json:"condition,omitempty"`
 	Upgrade   string          `json:"upgrade,omitempty"`
 	Release   api.ReleaseName `json:"release,omitzero"`
+
+	unknown, problem bool // what State says
 }
 
 // needView is an imported prefix with the instances that export it.
@@ -167,7 +169,7 @@ func why(ctx context.Context, app *model.Application, o simulator.Options, path 
 	i := model.Find(app.Instances, path)
 	v := whyView{
 		Path: path, Component: i.Component, Parent: model.Parent(path),
-		Needs: needs(app, i.Component, path), Reasons: []string{}, Advice: []string{},
+		Needs: needs(app, i.Component, path), Reasons: []i18n.Text{}, Advice: []i18n.Text{},
 	}
 	deployed := func() *simulator.World {
 		w := simulator.New(app, o)
@@ -185,16 +187,18 @@ func why(ctx context.Context, app *model.Application, o simulator.Options, path 
 		v.After = startOf(world.Trace(), path)
 		return v, nil
 	}
-	v.Reasons = explain.Answer{Reasons: answer.Reasons}.Lines()
+	for _, line := range (explain.Answer{Reasons: answer.Reasons}).Outline() {
+		v.Reasons = append(v.Reasons, line.Words)
+	}
 	for _, a := range answer.Advice {
-		v.Advice = append(v.Advice, a.String())
+		v.Advice = append(v.Advice, a.Words())
 	}
 	cure, err := cli.Interruptible(ctx, func() whatif.Cure {
 		c, _ := whatif.Shortest(func() whatif.World { return deployed() }, app.Graph, path, func() bool { return ctx.Err() != nil })
 		return c
 	})
 	for _, c := range cure.Changes {
-		v.Cure, v.CureAfter = append(v.Cure, c.String()), strings.TrimSpace(trace.Seconds(cure.After))
+		v.Cure, v.CureAfter = append(v.Cure, i18n.Textf("%s", c)), strings.TrimSpace(trace.Seconds(cure.After))
 	}
 	return v, err
 }
@@ -228,45 +232,45 @@ func startOf(t *trace.Trace, path string) string {
 func writeWhy(s cli.Streams, v whyView) error {
 	var parts []string
 	if v.Parent != "" {
-		parts = append(parts, "runs on "+v.Parent)
+		parts = append(parts, s.Text("runs on %s", v.Parent))
 	}
 	for _, n := range v.Needs {
-		optional := ""
+		need := i18n.Text("needs %s from %s")
 		if n.Optional {
-			optional = " (optional)"
+			need = "needs %s (optional) from %s"
 		}
-		parts = append(parts, "needs "+n.Prefix+optional+" from "+cmp.Or(strings.Join(n.From, ", "), "no instance"))
+		parts = append(parts, s.Text(need, n.Prefix, cmp.Or(i18n.Raw(strings.Join(n.From, ", ")), "no instance")))
 	}
 	var b strings.Builder
 	b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, v.Path)+" ("+v.Component+")", parts))
 	switch {
-	case v.State == api.NotKnown.String():
-		fmt.Fprintf(&b, "In the deployment %s its state is not known.\n", v.Deployed)
+	case v.unknown:
+		b.WriteString(s.Text("In the deployment %s its state is not known.\n", v.Deployed))
 	case v.Deployed != "":
-		is := "is " + v.State
-		if v.State == lifecycle.Problem.Word() {
-			is = "has a problem"
+		if since := v.Since.Local().Format(time.DateTime); v.problem {
+			b.WriteString(s.Text("In the deployment %s it has a problem since %s.\n", v.Deployed, since))
+		} else {
+			b.WriteString(s.Text("In the deployment %s it is %s since %s.\n", v.Deployed, v.State, since))
 		}
-		fmt.Fprintf(&b, "In the deployment %s it %s since %s.\n", v.Deployed, is, v.Since.Local().Format(time.DateTime))
 		if v.Upgrade != "" && v.Release.Number != 0 {
-			fmt.Fprintf(&b, "It is outdated: it runs %s.\n", v.Release)
+			b.WriteString(s.Text("It is outdated: it runs %s.\n", v.Release))
 		}
 	case v.Started:
-		fmt.Fprintf(&b, "In a simulation it is started after %s.\n", strings.TrimSpace(v.After))
+		b.WriteString(s.Text("In a simulation it is started after %s.\n", strings.TrimSpace(v.After)))
 	default:
-		fmt.Fprintf(&b, "In a simulation it does not start:\n")
+		b.WriteString(s.Text("In a simulation it does not start:\n"))
 	}
 	for _, line := range v.Reasons {
-		fmt.Fprintf(&b, "  %s\n", line)
+		b.WriteString(s.Text("  %s\n", line))
 	}
 	for _, line := range v.Advice {
-		fmt.Fprintf(&b, "  → %s\n", s.Styles().Paint(theme.Link, line))
+		b.WriteString(s.Text("  → %s\n", s.Styles().Paint(theme.Link, s.Text(line))))
 	}
 	if len(v.Cure) > 0 {
-		fmt.Fprintf(&b, "The smallest fix, tried in a simulation where it then starts after %s:\n", v.CureAfter)
+		b.WriteString(s.Text("The smallest fix, tried in a simulation where it then starts after %s:\n", v.CureAfter))
 	}
 	for _, line := range v.Cure {
-		fmt.Fprintf(&b, "  %s\n", line)
+		b.WriteString(s.Text("  %s\n", line))
 	}
 	_, err := io.WriteString(s.Out, b.String())
 	return err

@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 )
 
-const newPlan = "the files or the deployment changed after the plan was shown; this is the new plan:"
+const newPlan i18n.Text = "the files or the deployment changed after the plan was shown; this is the new plan:"
 
 // bring prints the plan, asks for what it needs, then lets the manager begin it. If the plan is another one by then, it
 // begins again.
@@ -56,7 +56,7 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 	if err != nil {
 		return p, err
 	}
-	u.existed, u.unapplied, u.confirmed = !p.New, i18n.Strings(p.Refused), ""
+	u.existed, u.unapplied, u.confirmed = !p.New, p.Refused, ""
 	err = cmp.Or(p.Is(u.apply), p.Blocked())
 	follows := p.Rollout != nil && p.Rollout.State == manager.RolloutRunning // that changes nothing
 	if err != nil || (p.Doable == 0 || follows) && !p.Retargeted {
@@ -76,7 +76,8 @@ func (u *runner) propose(ctx context.Context) (api.Plan, error) {
 		u.out.say("recipes are only simulated; to run them, use --recipes run")
 	}
 	if p.New && len(p.Unused) > 0 {
-		u.out.say("machines are processes of this host: recipes use its programs, not those of " + strings.Join(p.Unused, ", "))
+		u.out.say("machines are processes of this host: recipes use its programs, not those of %s",
+			strings.Join(p.Unused, ", "))
 	}
 	return p, u.agree(ctx, p)
 }
@@ -122,7 +123,7 @@ func (o options) approval(p api.Plan) api.Approval {
 
 // adviseConsent says how a command without a question confirms a plan.
 func (u *runner) adviseConsent(ctx context.Context, err error) error {
-	digest, losses := api.Arg(err, "digest"), strings.ReplaceAll(api.Arg(err, "losses"), "\n", "\n  ")
+	digest, losses := api.Arg(err, "digest"), strings.ReplaceAll(u.out.s.Text(api.ArgText(err, "losses")), "\n", "\n  ")
 	switch {
 	case errors.Is(err, api.ErrLosesData):
 		return i18n.Errorf("the plan can lose data, so nothing was changed:\n  %s\n"+
@@ -160,7 +161,7 @@ func (u *runner) send(ctx context.Context, p api.Plan) (err error) {
 		}
 	}
 	if p.Doable > 0 && !u.back { // the images of a release are in the registry
-		if err := u.buildStep(u.dir, u.out.say).Push(ctx); err != nil {
+		if err := u.buildStep(u.dir, u.out.progress).Push(ctx); err != nil {
 			return err
 		}
 	}
@@ -177,7 +178,7 @@ func (u *runner) send(ctx context.Context, p api.Plan) (err error) {
 }
 
 func (u *runner) sayStuck(st api.Status) {
-	u.out.say(fmt.Sprintf("%s: %s, no more progress; see %s, or run %s again to retry", u.name,
+	u.out.say(i18n.Textf("%s: %s, no more progress; see %s, or run %s again to retry", u.name,
 		display.StartedCount(st),
 		u.out.of.Command("status"), u.out.of.Apply()))
 }
@@ -197,7 +198,7 @@ func (u *runner) offerBack(ctx context.Context) error {
 		err = u.follow(ctx, u.begun, true)
 	}
 	if errors.Is(err, cli.ErrRefused) {
-		u.out.say("to return to the last good version later, run " + u.out.of.Command("back"))
+		u.out.say("to return to the last good version later, run %s", u.out.of.Command("back"))
 		return nil
 	} else if err != nil {
 		return err
@@ -209,10 +210,11 @@ func (u *runner) offerBack(ctx context.Context) error {
 // files that are invalid or equal to those that were applied last.
 func (u *runner) reload(ctx context.Context) (release int) {
 	var p api.Plan
-	failure, err := "nothing was changed: ", u.buildStep(u.dir, u.out.say).RunSaved(ctx)
+	var failure i18n.Text = "nothing was changed"
+	err := u.buildStep(u.dir, u.out.progress).RunSaved(ctx)
 	if err == nil {
 		p, err = client.Get(ctx, u.c, api.GetPlan, u.planQuery())
-		failure = "invalid files, nothing was changed: "
+		failure = "invalid files, nothing was changed"
 	}
 	mended := u.invalid != "" && err == nil
 	switch {
@@ -221,15 +223,15 @@ func (u *runner) reload(ctx context.Context) (release int) {
 	case err == nil && !p.Empty && !p.Same:
 		u.out.plan(p, u.rehearse(ctx, u.c, p))
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
-		failure = "nothing was changed: "
+		failure = "nothing was changed"
 		if err = p.Blocked(); err == nil {
 			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
 		}
 		if err == nil {
-			err = u.buildStep(u.dir, u.out.say).Push(ctx)
+			err = u.buildStep(u.dir, u.out.progress).Push(ctx)
 		}
 		if err == nil {
-			failure, q.Shown = "not all changes could be applied: ", p.Digest
+			failure, q.Shown = "not all changes could be applied", p.Digest
 			err = client.Stream(ctx, u.c, api.PostApply, q, func(part api.ApplyPart) error {
 				release = cmp.Or(part.Release, release)
 				return nil
@@ -240,7 +242,7 @@ func (u *runner) reload(ctx context.Context) (release int) {
 	if u.invalid = ""; errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
 		return u.reload(ctx)
 	} else if err != nil && ctx.Err() == nil {
-		if u.invalid = failure + err.Error(); u.invalid != said { // one save may cause two looks
+		if u.invalid = i18n.Textf("%s: %s", failure, err); u.invalid != said { // one save may cause two looks
 			u.out.say(u.invalid)
 		}
 	}

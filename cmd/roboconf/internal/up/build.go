@@ -12,13 +12,13 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
-func (o options) buildStep(dir string, progress func(string)) imaging.Build {
+func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
 	return imaging.Build{Host: o.host, Dir: dir, Environment: o.environment, Choices: o.choices(), Trust: o.trust, Progress: progress}
 }
 
 // beginBuild builds while the manager of a lab starts. An environment changes only after its build. end cancels it.
 func (u *runner) beginBuild(ctx context.Context, t *template.Template) (end func(), err error) {
-	b := u.buildStep(u.dir, u.out.say)
+	b := u.buildStep(u.dir, u.out.progress)
 	if u.built = func() error { return nil }; !imaging.HasImages(t) || u.environment != "" {
 		return func() {}, b.Run(ctx, t)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -12,10 +11,8 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
-	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/present"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -31,10 +28,10 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	}
 	out := newWriter(s, o.selector(dir), o.format)
 	out.faults = o.faults
-	far := remote.Options{Progress: func(t i18n.Text) { out.say(t.String()) }, Allow: reach.Consent(dir, o.trust)}
+	far := remote.Options{Progress: out.progress, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
-			g.Options.Progress, g.Folder = func(text i18n.Text) { out.say(text.String()) }, true
+			g.Options.Progress, g.Folder = out.progress, true
 		})
 	if err != nil {
 		return err
@@ -42,7 +39,7 @@ func (o options) showPlan(ctx context.Context, s cli.Streams, dir string) error 
 	defer disconnect()
 	files, err := appfiles.Template(s, dir, o.as)
 	if err == nil && !o.back {
-		err = o.buildStep(dir, out.say).Run(ctx, files)
+		err = o.buildStep(dir, out.progress).Run(ctx, files)
 	}
 	if err != nil {
 		return err
@@ -110,15 +107,11 @@ func (o options) rehearse(ctx context.Context, c *client.Client, p api.Plan) *ap
 	return &r
 }
 
-// timelineWidth lets an indented time line fit into 80 columns.
-const timelineWidth = 78
-
 // conflict prints why there is no plan, and what gives one.
 func (w *writer) conflict(c api.Conflict) {
-	for _, line := range planline.Strings(present.Conflict(c)) {
-		text := strings.TrimLeft(line, " ")
-		w.print("%s%s", line[:len(line)-len(text)], locale.Say(w.s.Language(), text))
-	}
+	w.lock()
+	defer w.mu.Unlock()
+	display.Conflict(w.s, c)
 }
 
 // rehearsal prints what users will notice of a plan; on request also what a fault would do.
@@ -127,17 +120,13 @@ func (w *writer) rehearsal(r api.Rehearsal) {
 		w.line(jsonLine{Rehearsal: &r})
 		return
 	}
-	for _, line := range present.Timeline(r, timelineWidth, i18n.Text.String) { // a translation would shift its columns
-		w.print("  %s", line)
-	}
-	w.planLines(planline.Strings(present.Rehearsal(r)))
-	if w.faults {
-		w.planLines(planline.Strings(present.Faults(r)))
-	}
+	w.lock()
+	defer w.mu.Unlock()
+	display.Rehearsal(w.s, r, w.faults)
 }
 
-func (w *writer) planLines(lines []string) {
-	for _, line := range lines {
-		w.print("  %s", w.s.Styles().Step(locale.Say(w.s.Language(), line)))
-	}
+func (w *writer) planLines(lines []planline.Line) {
+	w.lock()
+	defer w.mu.Unlock()
+	display.PlanLines(w.s, lines)
 }

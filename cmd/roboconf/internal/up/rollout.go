@@ -5,23 +5,20 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
 // notReleased begins the last line after the manager went back by itself.
-const notReleased = "the new files were not released"
+const notReleased i18n.Text = "the new files were not released"
 
 // follow prints the progress of the rollout of a release until it is done, and with started until everything is
 // started. It returns api.ErrStuck if that does not happen, also after a way back. The next manager can be asked again.
@@ -36,15 +33,15 @@ func (u *runner) follow(ctx context.Context, release int, started bool) error {
 }
 
 // printRollout is follow without a change of u. returned is as in runner.
-func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned string, err error) {
+func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned i18n.Text, err error) {
 	var stuck *api.ApplyPart
 	err = client.Stream(ctx, u.c, api.GetRollout, q, func(part api.ApplyPart) error {
 		switch {
 		case part.Kind == api.PartGate:
-			u.out.say(part.Text.String())
-			u.out.say(display.AdvisePromotion(u.out.of))
+			u.out.say(part.Text)
+			u.out.say(present.PromotionAdvice(u.out.of.CommandWith))
 		case part.Text != "":
-			u.out.say(u.out.of.Complete(part.Text.String()))
+			u.out.advise(part.Text)
 		case part.Waiting != nil:
 			u.out.waiting(*part.Waiting, time.Now())
 		case part.Stuck:
@@ -58,12 +55,12 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 			u.out.plan(*part.Back, nil)
 		case part.Rehearsal != nil:
 			if !u.out.json {
-				u.out.planLines(planline.Strings(present.Visitor(part.Rehearsal.Visitor)))
+				u.out.planLines(present.Visitor(part.Rehearsal.Visitor))
 			}
 			u.out.rehearsal(*part.Rehearsal)
 		}
 		if part.Back != nil && stuck.Status.Rollout.Reason != "" {
-			returned = notReleased + ": " + stuck.Status.Rollout.Reason
+			returned = i18n.Join(": ", notReleased, stuck.Status.Rollout.ReasonText)
 		} else if part.Back != nil || part.Returned {
 			returned = cmp.Or(returned, notReleased)
 		}
@@ -74,7 +71,7 @@ func (u *runner) printRollout(ctx context.Context, q api.RolloutQuery) (returned
 	case err == nil && stuck != nil:
 		return returned, api.ErrStuck
 	case err != nil && !interrupted && (stuck != nil || errors.Is(err, api.ErrReplaced)):
-		u.out.say(err.Error())
+		u.out.say(i18n.FromError(err))
 		return returned, cli.ErrProblems
 	}
 	return returned, err
@@ -85,9 +82,10 @@ func (u *runner) sayDetached(ctx context.Context, err error) {
 	left := ctx.Err() != nil || errors.Is(err, client.ErrConnection)
 	u.applying = u.applying && (left || errors.Is(err, api.ErrEnded))
 	if u.applying && left && u.until != "" {
-		text := "the manager continues with the plan; see " + u.out.of.Command("status")
+		text := i18n.Textf("the manager continues with the plan; see %s", u.out.of.Command("status"))
 		if u.existed { // a first deployment has no rollout
-			text += "; while its rollout is open, " + u.out.of.CommandWith("do", "abort rollout") + " undoes it"
+			text = i18n.Textf("%s; while its rollout is open, %s undoes it", text,
+				u.out.of.CommandWith("do", "abort rollout"))
 		}
 		u.out.say(text)
 	}
@@ -98,7 +96,7 @@ func (u *runner) report(ctx context.Context, release int) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
-		var returned string
+		var returned i18n.Text
 		var err error
 		if release != 0 {
 			returned, err = u.printRollout(ctx, api.RolloutQuery{Release: release})
@@ -123,10 +121,8 @@ func (u *runner) failedStop(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, i := range st.Instances {
-		if strings.HasPrefix(st.Rollout.Reason, i.Path+": "+lifecycle.Stop.String()+": ") {
-			return i18n.Errorf("restart %s", st.Rollout.Reason)
-		}
+	if st.Rollout.FailedIn(lifecycle.Stop) {
+		return i18n.Errorf("[[failure]]restart %s", st.Rollout.ReasonText)
 	}
 	return nil
 }
@@ -151,7 +147,7 @@ func (u *runner) explainStuck(ctx context.Context) error {
 	u.out.stuck(st)
 	if st.Rollout.Failed && u.neverGood(ctx) {
 		u.out.say("there is no good release to return to")
-	} else if advice := display.AdviseRollout(u.out.of, st.Rollout); advice != "" {
+	} else if advice := present.RolloutAdvice(st.Rollout, u.out.of.CommandWith); advice != "" {
 		u.out.say(advice)
 	}
 	if st.Rollout.State == manager.RolloutPaused && !st.Rollout.Failed { // a user wants it so
@@ -161,7 +157,7 @@ func (u *runner) explainStuck(ctx context.Context) error {
 		return cli.ErrProblems
 	}
 	if err := u.offerBack(ctx); err != nil {
-		u.out.say("the way back failed: " + err.Error())
+		u.out.say("the way back failed: %s", err)
 	}
 	return cli.ErrProblems
 }

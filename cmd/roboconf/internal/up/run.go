@@ -6,7 +6,6 @@ import (
 	"errors"
 	"os"
 	"os/signal"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -41,12 +40,12 @@ type runner struct {
 	done      bool          // the files are applied; after the end of a manager they are not applied again, because users may have stopped instances since
 	ended     chan struct{} // closed when the manager ends
 
-	applying  bool     // a manager has begun a plan, and the end of that was not seen
-	begun     int      // the release that the manager has stored for this command; 0 for none
-	returned  string   // the last line, if the manager has left that release for the last good one
-	invalid   string   // what was said last about saved files that could not be applied
-	existed   bool     // it was deployed before this command
-	unapplied []string // the changes of the files that the plan refuses
+	applying  bool        // a manager has begun a plan, and the end of that was not seen
+	begun     int         // the release that the manager has stored for this command; 0 for none
+	returned  i18n.Text   // the last line, if the manager has left that release for the last good one
+	invalid   i18n.Text   // what was said last about saved files that could not be applied
+	existed   bool        // it was deployed before this command
+	unapplied []i18n.Text // the changes of the files that the plan refuses
 
 	started *api.Status // of an environment in which everything has started; its address is printed last
 
@@ -90,7 +89,7 @@ func (u *runner) run(ctx context.Context) (err error) {
 
 // start makes sure that a manager runs. One that must be replaced for a plan stays until the user has agreed to that.
 func (u *runner) start(ctx context.Context) (err error) {
-	u.fresh, err = u.c.Manage(ctx, u.manager, func(t i18n.Text) { u.out.say(t.String()) })
+	u.fresh, err = u.c.Manage(ctx, u.manager, u.out.progress)
 	for errors.Is(err, api.ErrRestart) || errors.Is(err, api.ErrOtherPlan) && u.agreed != nil && u.apply == "" {
 		if u.agreed != nil {
 			u.out.say(newPlan)
@@ -109,7 +108,7 @@ func (u *runner) start(ctx context.Context) (err error) {
 		p.Missing = nil
 		q := u.manager
 		u.agreed, q.Approval = &p, u.approval(p)
-		u.fresh, err = u.c.Manage(u.answered(ctx), q, func(t i18n.Text) { u.out.say(t.String()) })
+		u.fresh, err = u.c.Manage(u.answered(ctx), q, u.out.progress)
 	}
 	return u.adviseConsent(ctx, err)
 }
@@ -118,7 +117,7 @@ func (u *runner) start(ctx context.Context) (err error) {
 func (u *runner) install(ctx context.Context, shown api.Plan) (err error) {
 	q := u.manager
 	q.Shown = shown.Digest
-	if u.fresh, err = u.c.Manage(ctx, q, func(t i18n.Text) { u.out.say(t.String()) }); err != nil {
+	if u.fresh, err = u.c.Manage(ctx, q, u.out.progress); err != nil {
 		return err
 	}
 	// Otherwise the plan is proposed again, with its error.
@@ -233,7 +232,7 @@ func (u *runner) work(ctx context.Context) error {
 		<-looks // the watch is active
 	}
 	if !u.done {
-		if err := u.c.AwaitAgents(ctx, func(t i18n.Text) { u.out.say(t.String()) }); err != nil {
+		if err := u.c.AwaitAgents(ctx, u.out.progress); err != nil {
 			return err
 		}
 		if err := u.bring(ctx); err != nil {
@@ -243,7 +242,7 @@ func (u *runner) work(ctx context.Context) error {
 	}
 	if u.alone && u.until == "" {
 		if u.existed && !u.keep {
-			u.out.say("Ctrl-C removes " + u.name + " with its machines; to leave it running, close this terminal")
+			u.out.say("Ctrl-C removes %s with its machines; to leave it running, close this terminal", u.name)
 		}
 		return u.stay(ctx, looks)
 	}
@@ -263,11 +262,11 @@ func (u *runner) work(ctx context.Context) error {
 		return u.explainStuck(ctx)
 	}
 	if err == nil && len(u.unapplied) > 0 {
-		u.out.say("the deployment still differs from the files; cannot " + strings.Join(u.unapplied, "; cannot "))
+		u.out.say("the deployment still differs from the files; cannot %s", i18n.Join("; cannot ", u.unapplied...))
 		return cli.ErrProblems
 	}
 	if err == nil && u.outdated != "" && !u.back {
-		u.out.say("the deployment still differs from the project: " + u.outdated.String())
+		u.out.say("the deployment still differs from the project: %s", u.outdated)
 		return cli.ErrProblems
 	}
 	return err
@@ -319,7 +318,7 @@ func (u *runner) reportStarted(ctx context.Context) error {
 		u.sayStuck(st)
 		return err
 	}
-	u.out.say(u.name + ": " + display.StartedCount(st))
+	u.out.say("%s: %s", u.name, display.StartedCount(st))
 	if st.Outdated() > 0 && !st.Rollout.Open() {
 		u.out.say(display.AdviseUpgrade(u.out.of))
 	}
@@ -329,7 +328,7 @@ func (u *runner) reportStarted(ctx context.Context) error {
 	}
 	for _, i := range st.Instances {
 		for _, a := range display.Addresses(i.Published) {
-			u.out.say("  " + i.Path + " " + a)
+			u.out.say("  %s %s", i.Path, a)
 		}
 	}
 	return nil
@@ -389,20 +388,20 @@ func (u *runner) end(ctx context.Context, why error) error {
 		}
 	}
 	if why == nil && ctx.Err() == nil && u.until == "" { // another terminal removed it
-		u.out.say(u.name + " is undeployed and its machines are removed")
+		u.out.say("%s is undeployed and its machines are removed", u.name)
 		return nil
 	}
 	if u.keep || u.until != "" || why != nil && ctx.Err() == nil {
 		if why == nil || ctx.Err() != nil {
-			u.out.say("the machines keep running; to remove them, run " + u.out.of.Removal())
+			u.out.say("the machines keep running; to remove them, run %s", u.out.of.Removal())
 		}
 		return why
 	}
-	u.out.say("undeploying " + u.name + "; press Ctrl-C to exit at once")
+	u.out.say("undeploying %s; press Ctrl-C to exit at once", u.name)
 	if err := down(); err != nil {
 		return i18n.Errorf("undeploy %s: %w; retry with %s", u.name, err, u.out.of.Removal())
 	}
-	u.out.say(u.name + " is undeployed and its machines are removed")
+	u.out.say("%s is undeployed and its machines are removed", u.name)
 	display.SayVolumes(u.out.s, u.out.of, removal)
 	if u.returned != "" && !u.watch {
 		return cli.ErrProblems

@@ -32,7 +32,7 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	if err != nil {
 		return err
 	}
-	here, err := g.Open(ctx, o.manager, func(text i18n.Text) { out.say(text.String()) })
+	here, err := g.Open(ctx, o.manager, out.progress)
 	if err != nil {
 		return err
 	}
@@ -58,9 +58,10 @@ func (o *runner) play(ctx context.Context, g *server.Gateway) error {
 	if o.keep || err != nil && ctx.Err() == nil {
 		err = errors.Join(err, here.Leave(context.WithoutCancel(ctx)))
 	} else {
-		out.say("undeploying " + here.Name)
-		if err = here.Down(context.WithoutCancel(ctx), removal.LabTimeout, func(r api.Report) { out.say(r.Text.String()) }); err == nil {
-			out.say(here.Name + " is undeployed and its machines are removed")
+		out.say("undeploying %s", here.Name)
+		if err = here.Down(context.WithoutCancel(ctx), removal.LabTimeout,
+			func(r api.Report) { out.say(r.Text) }); err == nil {
+			out.say("%s is undeployed and its machines are removed", here.Name)
 			var removal api.Removal
 			removal.KeptVolumes, err = here.Current().Volumes().Leave(context.WithoutCancel(ctx), false)
 			display.SayVolumes(out.s, out.of, removal)
@@ -104,10 +105,10 @@ func (p *scenarioRun) tell(
 	}()
 	failed, err := player.Play(playing, p.story, here, player.Options{
 		Quiet: time.Second + 5*beat, // an agent is lost after three missed heartbeats
-		Tell:  func(step string) { out.say("story: " + step) },
+		Tell:  func(step string) { out.say(i18n.Textf("story: %s", step)) },
 	})
 	for _, f := range failed {
-		out.failed(p.file + ": " + f)
+		out.failed(i18n.Textf("%s: %s", p.file, f))
 	}
 	if stop(); <-asked {
 		return true, nil
@@ -116,9 +117,9 @@ func (p *scenarioRun) tell(
 }
 
 // failed prints an expectation that was not met.
-func (w *writer) failed(text string) {
+func (w *writer) failed(text i18n.Text) {
 	if w.json {
-		w.line(jsonLine{Story: text})
+		w.line(jsonLine{Story: text.String()})
 		return
 	}
 	w.print("%s", text)

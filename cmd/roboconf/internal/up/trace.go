@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -22,7 +23,7 @@ type recorder struct {
 }
 
 // newRecorder creates the file; nil for "".
-func newRecorder(file string) (*recorder, error) {
+func newRecorder(file string, lang diag.Language) (*recorder, error) {
 	if file == "" {
 		return nil, nil
 	}
@@ -30,7 +31,9 @@ func newRecorder(file string) (*recorder, error) {
 	if err != nil {
 		return nil, i18n.Errorf("save the trace in %s: %w", file, cli.Cause(err))
 	}
-	return &recorder{file: f, lines: trace.NewEncoder(f), began: time.Now()}, nil
+	lines := trace.NewEncoder(f)
+	lines.Texts = lang != diag.English
+	return &recorder{file: f, lines: lines, began: time.Now()}, nil
 }
 
 // found writes the initial states.
@@ -38,9 +41,12 @@ func (r *recorder) found(st api.Status) {
 	if r == nil {
 		return
 	}
+	const before i18n.Text = "as it was before"
 	for _, i := range st.Instances {
 		if i.State != lifecycle.NotDeployed {
-			r.write(trace.Entry{Kind: trace.State, Path: i.Path, From: i.State.String(), To: i.State.String(), Text: "as it was before"})
+			r.write(trace.Entry{
+				Kind: trace.State, Path: i.Path, From: i.State.String(), To: i.State.String(), Text: before.String(), Words: before,
+			})
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -41,7 +40,7 @@ type options struct {
 	plan                                   bool
 	diff                                   bool // with plan: only the steps, and ErrProblems if there are any
 	faults                                 bool // plans say what a fault during them would do
-	atOnce                                 bool // see AtOnceHelp
+	atOnce                                 bool // see cli.AtOnceHelp
 	upgrade                                bool // see upgradeHelp
 	orBack                                 bool // return to the last good files if not everything is started
 	back                                   bool // apply the last good files, see roboconf back
@@ -55,8 +54,6 @@ type options struct {
 const restartHelp = "upgrade all outdated instances in place, one after another, also without a rollout file"
 
 const upgradeHelp = "do not ask: allow additions and restarts, and refuse a plan that can lose data"
-
-const AtOnceHelp = `stop all that changes, then upgrade and start it; ignores "at least" and stages`
 
 // Command returns roboconf up.
 func Command(s cli.Streams, h *reach.Host) *cobra.Command {
@@ -127,7 +124,7 @@ func (o *options) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.reportsTo, "reports-to", "", "output folder of the reports")
 	cmd.Flags().BoolVar(&o.watch, "watch", false, "apply files when they are saved, with live reload")
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp+" (default with --watch)")
-	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, AtOnceHelp)
+	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
 	cmd.Flags().StringVar(&o.scenario, "scenario", "", "play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
@@ -157,7 +154,7 @@ func (o options) check() error {
 		return i18n.Errorf("unknown value %q for --recipes: use pretend or run", o.recipes)
 	case o.environment == "" && o.machines != "" && !o.host.Platforms().Find(o.machines).Local:
 		return i18n.Errorf("unknown value %q for --machines: use %s",
-			o.machines, strings.Join(o.host.Platforms().Local(), " or "))
+			o.machines, i18n.Join(" or ", i18n.RawAll(o.host.Platforms().Local())...))
 	case o.plan && (o.apply != "" || o.until != "" || o.watch || o.scenario != ""):
 		return i18n.Errorf("--plan cannot be used with --apply, --until, --watch or --scenario")
 	case o.apply != "" && o.scenario != "":
@@ -197,7 +194,7 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	ctx, s, detach := attached(ctx, s)
 	defer detach()
 	var local *server.Gateway
-	far := remote.Options{Progress: func(t i18n.Text) { s.Report(t.String()) }, Allow: reach.Consent(dir, o.trust)}
+	far := remote.Options{Progress: s.Report, Allow: reach.Consent(dir, o.trust)}
 	d, disconnect, err := o.host.Connect(deployment.In(dir, o.environment), far,
 		func(g *server.Gateway) {
 			if local, g.Folder = g, true; o.verbose {
@@ -219,7 +216,7 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	if u.manager, err = o.managerRequest(); err != nil {
 		return err
 	}
-	if u.out.record, err = newRecorder(o.trace); err != nil {
+	if u.out.record, err = newRecorder(o.trace, s.Language()); err != nil {
 		return err
 	}
 	return errors.Join(u.buildAndRun(ctx, files, local), u.out.record.close())

@@ -49,12 +49,13 @@ func (l *waitingLog) due(w api.Waiting, now time.Time) bool {
 }
 
 // news returns the lines of the troubles that were not said yet. A console is shown once, although it may grow.
-func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []string) {
+func (l *waitingLog) news(w api.Waiting, of appdir.Selector) (lines []i18n.Text) {
 	said := l.troubles
 	l.troubles = nil
 	for _, trouble := range present.Troubles(w) {
-		if l.troubles = append(l.troubles, trouble[0].String()); !slices.Contains(said, trouble[0].String()) {
-			lines = append(lines, planline.Strings(trouble)...)
+		l.troubles = append(l.troubles, trouble[0].String())
+		if !slices.Contains(said, trouble[0].String()) {
+			lines = append(lines, planline.Texts(trouble)...)
 		}
 	}
 	if costs := display.CostsLine(w, of); lines != nil && costs != "" && !l.costs {
@@ -75,15 +76,15 @@ func (w *writer) waiting(waiting api.Waiting, now time.Time) {
 	for _, line := range news {
 		w.say(line)
 	}
-	lines := i18n.Strings(present.Activities(waiting, now))
+	activities := present.Activities(waiting, now)
 	if width := cli.TerminalWidth(w.s.Err); width > 1 && w.s.ColorErr {
-		lines = lines[:min(len(lines), mostWaitingLines)]
+		lines := w.s.Texts(activities[:min(len(activities), mostWaitingLines)]...)
 		for i, line := range lines {
 			lines[i] = cell.Cut(sanitize.Plain(line), width-1, "...")
 		}
 		w.showLast(lines)
 	} else if w.waits.due(waiting, now) {
-		w.say(strings.Join(lines, "; "))
+		w.say(i18n.Join("; ", activities...))
 	}
 }
 
@@ -118,7 +119,7 @@ func (w *writer) address(st api.Status) {
 		}
 	}
 	if len(endpoints) > 1 {
-		w.say(strings.Join(endpoints, "\n"))
+		w.say("%s", strings.Join(endpoints, "\n"))
 	}
 	switch {
 	case st.Endpoint != "" && w.json:
@@ -126,6 +127,6 @@ func (w *writer) address(st api.Status) {
 	case st.Endpoint != "":
 		w.print("%s", st.Endpoint)
 	case machines != nil:
-		w.say("the model publishes no port (machine.ports); the machines are at: " + api.Few(machines))
+		w.say("the model publishes no port (machine.ports); the machines are at: %s", api.Few(machines))
 	}
 }

@@ -50,8 +50,8 @@ func TestOneReasonIsToldOnce(t *testing.T) {
 			f.Message = fmt.Sprintf("no image for %s (request 1234567%d-0000-0000-0000-00000000000%d)", path, try, n)
 			w.event(feed.Event{Path: path, What: feed.Changed, From: lifecycle.Deploying, To: to, Failure: f})
 			if to == lifecycle.NotDeployed {
-				st.Instances = append(st.Instances, api.Instance{Path: path, Machine: true, Problem: i18n.Pending(f.String())},
-					api.Instance{Path: path + "/app", Waits: i18n.PendingAll([]string{f.Message})})
+				st.Instances = append(st.Instances, api.Instance{Path: path, Machine: true, Problem: f.Words()},
+					api.Instance{Path: path + "/app", Waits: []i18n.Text{f.Reason()}})
 			}
 		}
 	}

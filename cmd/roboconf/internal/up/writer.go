@@ -3,7 +3,6 @@ package up
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"maps"
 	"regexp"
 	"slices"
@@ -15,12 +14,9 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/tui/theme"
@@ -78,17 +74,23 @@ func (w *writer) line(l jsonLine) {
 	_ = cli.WriteJSON(w.s.Out, l, "") // the reader is gone
 }
 
-func (w *writer) print(format string, args ...any) {
+func (w *writer) print(format i18n.Text, args ...any) {
 	w.lock()
 	defer w.mu.Unlock()
-	fmt.Fprintf(w.s.Out, format+"\n", args...)
+	w.s.Print(format, args...)
 }
 
-func (w *writer) say(text string) {
+func (w *writer) say(text i18n.Text, args ...any) {
 	w.lock()
 	defer w.mu.Unlock()
-	w.s.Say("%s", text)
+	w.s.Say(text, args...)
 }
+
+// progress prints what takes time.
+func (w *writer) progress(text i18n.Text) { w.say(text) }
+
+// advise prints a text of the manager, with commands that name this deployment.
+func (w *writer) advise(text i18n.Text) { w.say("%s", w.of.Complete(w.s.Text(text))) }
 
 // plan prints the plan before it is applied. A rehearsal comes before steps, and after phases.
 func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
@@ -99,49 +101,20 @@ func (w *writer) plan(p api.Plan, r *api.Rehearsal) {
 	if p.Conflict != nil && p.Phases == 0 {
 		for k, cure := range p.Conflict.Cures {
 			if cure.Kind == api.CurePushAtOnce && w.of.Environment == "" {
-				p.Conflict.Cures[k].Text = "up --at-once"
+				p.Conflict.Cures[k].Text = i18n.Raw("up --at-once")
 			}
 		}
 		w.conflict(*p.Conflict)
 		return
 	}
-	if p.Retargeted && p.Blocked() != nil {
-		w.print("%s: the targets of the environment changed", p.App)
-	} else if p.Retargeted {
-		w.print("%s: the targets of the environment changed; machines that exist stay, new ones use them; "+
-			"expires and allow apply to all", p.App)
-	}
-	if len(p.Unknown) > 0 {
-		w.print("%s: the present state of %s is not known; the files are compared with the last known one", p.App, strings.Join(p.Unknown, ", "))
-	}
-	switch {
-	case p.Empty && p.Retargeted: // only its notes follow
-	case p.Empty && len(p.Unknown) > 0 && len(p.ChangedSettings) == 0:
-		w.print("%s: the files do not differ from it; roboconf status says why it is not known", p.App)
-		return
-	case p.Blocked() != nil:
-		w.print("%s: these steps cannot be done:", p.App)
+	heading, stepsFollow := present.PlanHeading(p)
+	w.print(i18n.Join("\n", heading...))
+	if p.Blocked() != nil {
 		r = nil
-	case p.Rollout != nil && len(p.Steps) == 0:
-		w.print("%s: %s", p.App, display.RolloutLine(*p.Rollout))
-	case p.Rollout != nil:
-		w.print("%s: %s; this is left to do:", p.App, display.RolloutLine(*p.Rollout))
-	case p.Empty && len(p.Behind) > 0:
-		w.print("%s: nothing to do, but instances run older files:", p.App)
-	case p.Empty && planline.HasTopic(p.Lines, planline.MachineDiffers):
-		w.print("%s: nothing to do, but machines differ from the files:", p.App)
-	case p.Empty && len(p.ChangedSettings) > 0:
-		w.print("%s: no instance changes, but settings do:", p.App)
-	case p.Empty:
-		w.print("%s: nothing to do, the deployment is up to date", p.App)
-		return
-	case p.New:
-		w.print("%s: not deployed yet, these steps will be done:", p.App)
-	default:
-		kept := locale.Count(diag.English, p.Kept, "%d instance does not change", "%d instances do not change")
-		w.print("%s: the deployment differs from the files; %s, these steps will be done:", p.App, kept)
 	}
-	w.steps(p, r)
+	if stepsFollow {
+		w.steps(p, r)
+	}
 }
 
 func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
@@ -160,14 +133,14 @@ func (w *writer) jsonPlan(p api.Plan, r *api.Rehearsal) {
 // steps prints the lines of a plan, with its rehearsal unless that is nil.
 func (w *writer) steps(p api.Plan, r *api.Rehearsal) {
 	if r != nil {
-		if w.planLines(planline.Strings(present.Visitor(r.Visitor))); r.Quick {
+		if w.planLines(present.Visitor(r.Visitor)); r.Quick {
 			r = nil
 		}
 	}
 	if r != nil && p.Phases == 0 {
 		w.rehearsal(*r)
 	}
-	w.planLines(planline.Strings(p.Lines))
+	w.planLines(p.Lines)
 	switch {
 	case p.Conflict != nil:
 		w.conflict(*p.Conflict)
@@ -188,11 +161,11 @@ func (w *writer) event(e feed.Event) {
 	at := w.s.Styles().Paint(theme.Muted, e.Time.Local().Format("15:04:05.000"))
 	switch {
 	case e.What == feed.Progress:
-		w.say(e.Text.String())
+		w.say(e.Text)
 	case e.What == feed.Said && e.Machine != "" && e.Op == "":
 		w.probe(at, e)
 	case e.Path == "" && (e.What == feed.Said || e.What == feed.Ruled || e.What == feed.Executed || e.What == feed.Alarm):
-		w.say(at + " " + w.of.Complete(e.Text.String()))
+		w.advise(i18n.Textf("%s %s", at, e.Text))
 	case e.Path == "" || e.What == feed.Created || e.What == feed.Finished && e.Outcome() != message.Rejected:
 	case e.What == feed.Deleted:
 		w.print("%s %s is removed", at, e.Path)
@@ -205,11 +178,10 @@ func (w *writer) event(e feed.Event) {
 
 // probe prints the event of a probe when it begins. Probes raise it again at each check.
 func (w *writer) probe(at string, e feed.Event) {
-	name := e.Probe()
-	key := e.App + e.Machine + " " + name
+	key := e.App + e.Machine + " " + e.Probe()
 	last := w.raised[key]
 	if w.raised[key] = e.Time; e.Time.Sub(last) > time.Minute {
-		w.say(at + " " + e.Machine + " " + e.Text.String())
+		w.say("%s %s %s", at, e.Machine, e.Text)
 	}
 }
 
@@ -219,7 +191,7 @@ func (w *writer) change(at string, e feed.Event) {
 	fresh := e.Failure != nil && !w.told[e.Path].at.Equal(e.Failure.Time)
 	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
 		if e.Why == message.WhyRestarting {
-			w.say(at + " " + e.Path + " " + e.Cause.String())
+			w.say("%s %s %s", at, e.Path, e.Cause)
 		}
 		return
 	}
@@ -227,40 +199,41 @@ func (w *writer) change(at string, e feed.Event) {
 		if w.told[e.Path] = (failed{at: e.Failure.Time}); e.From == e.To {
 			return
 		}
-		if fresh, e.Cause = false, "for the same reason"; first != e.Path {
+		fresh, e.Cause = false, "for the same reason"
+		if first != e.Path {
 			e.Cause = i18n.Textf("for the same reason as %s", first)
 		}
 	}
-	to := w.s.Styles().Paint(display.StateRole(e.To), e.To.Word())
+	to := w.s.Styles().Paint(display.StateRole(e.To), w.s.Text(e.To.Words()))
 	if f := e.Failure; fresh && e.To == lifecycle.Unresolved && f.Most == 0 && !f.Next.IsZero() { // a service between its tries
-		to = w.s.Styles().Paint(theme.StateProblem, "failed")
+		to = w.s.Styles().Paint(theme.StateProblem, w.s.Text("failed"))
 	}
-	text := fmt.Sprintf("%s %s %s -> %s  %s", at, e.Path, e.From.Word(), to, e.Cause)
+	text := w.s.Text("%s %s %s -> %s  %s", at, e.Path, e.From, to, e.Cause)
 	if e.From == e.To {
-		text = fmt.Sprintf("%s %s is still %s  %s", at, e.Path, to, e.Cause)
+		text = w.s.Text("%s %s is still %s  %s", at, e.Path, to, e.Cause)
 	}
 	if fresh {
-		told := e.Failure.Message == e.Cause.String() ||
-			display.NamesCause(e.Cause.String(), e.Failure.Cause) && strings.Contains(e.Cause.String(), e.Failure.Message)
-		if why := failureOf(e.Failure); !told && why != " ("+e.Cause.String()+")" {
-			text += why
-		}
-		printed := ""
-		if w.output != nil {
-			printed = strings.TrimSuffix("\n"+display.LastOutput(w.of, e.Path, w.output(e.Path, e.Failure.Operation)),
-				"\n")
-		}
-		if c := e.Failure.Cause; c.File != "" {
-			printed += "\n" + causeLine(c)
-		}
-		// A retry often fails with the same output, but for its times and process numbers.
-		essence := digits.ReplaceAllString(printed, "")
-		if essence != w.told[e.Path].printed {
-			text += printed
-		}
-		w.told[e.Path] = failed{e.Failure.Time, essence}
+		text += w.s.Text(failureOf(e)) + w.newOutput(e)
 	}
 	w.print("%s", text)
+}
+
+// newOutput returns the last output of the recipe that has failed; "" if an earlier try had the same.
+func (w *writer) newOutput(e feed.Event) string {
+	printed := ""
+	if w.output != nil {
+		output := display.LastOutput(w.of, e.Path, w.output(e.Path, e.Failure.Operation))
+		printed = strings.TrimSuffix("\n"+w.s.Text(output), "\n")
+	}
+	if c := e.Failure.Cause; c.File != "" {
+		printed += "\n" + causeLine(c)
+	}
+	essence := digits.ReplaceAllString(printed, "") // times and process numbers differ between tries
+	if essence == w.told[e.Path].printed {
+		printed = ""
+	}
+	w.told[e.Path] = failed{e.Failure.Time, essence}
+	return printed
 }
 
 var digits = regexp.MustCompile(`\d+`)
@@ -271,7 +244,7 @@ func (w *writer) toldFor(e feed.Event) string {
 	if e.Failure == nil && e.From != e.To {
 		maps.DeleteFunc(w.reasons, func(_, path string) bool { return path == e.Path })
 	}
-	if e.Failure == nil || !strings.HasSuffix(e.Failure.Operation, " machine") {
+	if e.Failure == nil || !e.Failure.OfMachine() {
 		return ""
 	}
 	reason := withoutPath(e.Failure.Message, e.Path)
@@ -288,13 +261,21 @@ func withoutPath(failure, path string) string {
 	return tries.ReplaceAllString(strings.ReplaceAll(failure, path, ""), "")
 }
 
-func failureOf(f *lifecycle.Failure) string {
-	text := " (" + f.String()
-	code, short := fmt.Sprintf("exit code %d", f.ExitCode), fmt.Sprintf("exit %d", f.ExitCode)
-	if f.ExitCode != 0 && !strings.Contains(f.Message, code) && !strings.Contains(f.Message, short) {
-		text += ", " + code
+// failureOf returns what the failure of an event adds to its cause; "" for nothing.
+func failureOf(e feed.Event) i18n.Text {
+	f, cause := e.Failure, e.Cause.String()
+	if f.Message == cause || display.NamesCause(e.Cause, f.Cause) && strings.Contains(cause, f.Message) {
+		return ""
 	}
-	return text + ")"
+	has := func(part i18n.Text) bool { return strings.Contains(f.Message, part.String()) }
+	text, code := f.Words(), i18n.Textf("exit code %d", f.ExitCode)
+	if f.ExitCode != 0 && !has(code) && !has(i18n.Textf("exit %d", f.ExitCode)) {
+		text = i18n.Join(", ", text, code)
+	}
+	if text.String() == cause {
+		return ""
+	}
+	return i18n.Textf(" (%s)", text)
 }
 
 // printed prints a line of a recipe's output.
@@ -318,26 +299,27 @@ func (w *writer) stuck(st api.Status) {
 	w.lock()
 	defer w.mu.Unlock()
 	list := slices.DeleteFunc(slices.Clone(st.Instances), func(i api.Instance) bool { return i.Started() && !i.UpdateFailed })
-	rest, text := list, ""
+	var texts, last []i18n.Text
+	rest := list
 	if st.Environment != "" {
-		text, rest = failedMachines(list)
+		texts, rest = failedMachines(list)
 	}
-	last := ""
 	for _, i := range rest {
-		if display.NamesCause(i.Problem.String(), i.Cause) { // its line says all, so the output ends with it
-			text += display.LastOutput(w.of, i.Path, i.Output)
+		if display.NamesCause(i.Problem, i.Cause) { // its line says all, so the output ends with it
+			texts = append(texts, display.LastOutput(w.of, i.Path, i.Output))
 			i.Waits, i.Advice, i.Output = nil, nil, nil
-			last += display.NotStarted(w.of, i)
+			last = append(last, display.NotStarted(w.of, i))
 			continue
 		}
-		i.Waits = i18n.RawAll(briefly(i18n.Strings(i.Waits), list))
-		text += display.NotStarted(w.of, i)
+		i.Waits = briefly(i.Waits, list)
+		texts = append(texts, display.NotStarted(w.of, i))
 	}
-	_, _ = io.WriteString(w.s.Out, text+display.TroubleText(st, w.of, true)+last)
+	texts = append(texts, display.TroubleText(st, w.of, true))
+	fmt.Fprint(w.s.Out, w.s.Text(i18n.Join("", append(texts, last...)...)))
 }
 
 // failedMachines tells the failure that several machines share once. rest has neither them nor what is on them.
-func failedMachines(list []api.Instance) (text string, rest []api.Instance) {
+func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance) {
 	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem.String(), i.Path) }
 	sharing := map[string][]string{}
 	for _, i := range list {
@@ -353,20 +335,19 @@ func failedMachines(list []api.Instance) (text string, rest []api.Instance) {
 			rest = append(rest, i)
 		default:
 			if told = i.Path; told == paths[0] {
-				text += fmt.Sprintf("%s have failed: %s\n", api.Few(paths), i.Problem)
+				texts = append(texts, i18n.Textf("%s have failed: %s\n", api.Few(paths), i.Problem))
 			}
 		}
 	}
-	return text, rest
+	return texts, rest
 }
 
 // briefly removes reasons that the list already gives for another instance.
-func briefly(reasons []string, list []api.Instance) []string {
-	var brief []string
+func briefly(reasons []i18n.Text, list []api.Instance) (brief []i18n.Text) {
 	below := -1 // depth of the reason whose subreasons are removed
 	for _, r := range reasons {
-		text := strings.TrimLeft(r, " ")
-		depth := len(r) - len(text)
+		text := strings.TrimLeft(r.String(), " ")
+		depth := len(r.String()) - len(text)
 		if below >= 0 && depth > below {
 			continue
 		}

@@ -69,10 +69,10 @@ func TestUpTellsProbesOnce(t *testing.T) {
 func TestUpTellsReasonsOnce(t *testing.T) {
 	var out bytes.Buffer
 	newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text").stuck(api.Status{Instances: []api.Instance{
-		{Path: "/api", State: lifecycle.Unresolved, Waits: i18n.PendingAll([]string{
+		{Path: "/api", State: lifecycle.Unresolved, Waits: []i18n.Text{
 			"/api waits for Db", "  /db could give Db, but it is stopped", "    /db is stopped: it starts on request",
 			"/api waits for Mail", "  no instance can give Mail",
-		})},
+		}},
 		{Path: "/db", State: lifecycle.DeployedStopped, Problem: "start: exit code 1"},
 		{Path: "/web", State: lifecycle.DeployedStarted},
 	}})
@@ -89,7 +89,7 @@ func TestUpEndsWithTheCause(t *testing.T) {
 		{
 			Path: "/api", State: lifecycle.DeployedStopped, Problem: "start: ended with KeyError (exit 1)",
 			Cause: lifecycle.Cause{Output: "KeyError"}, Output: []string{"KeyError", "bye"},
-			Waits: i18n.PendingAll([]string{"it has failed"}),
+			Waits: []i18n.Text{"it has failed"},
 		},
 		{Path: "/front", State: lifecycle.Unresolved},
 	}})

@@ -35,7 +35,8 @@ func TestEnvironmentWithoutItsFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	last := out.Destinations[len(out.Destinations)-1]
-	if last.Environment != "gone" || last.Deployed == "" || !strings.Contains(last.Off.String(), "environments/gone.properties") ||
+	if last.Environment != "gone" || last.Deployed == "" ||
+		!strings.Contains(last.Off.String(), "environments/gone.properties") ||
 		!strings.Contains(last.Off.String(), "roboconf down ") {
 		t.Errorf("the last destination is %+v", last)
 	}

@@ -55,7 +55,7 @@ func (l *labs) offer() []tui.Lab {
 			flags = append(flags, "--recipes", k.Recipes)
 		}
 		open := l.opener(k.Machines, k.Recipes)
-		all = append(all, tui.Lab{Name: k.Name, Key: k.Key, Title: i18n.Pending(k.Title), Open: open, Flags: flags})
+		all = append(all, tui.Lab{Name: k.Name, Key: k.Key, Title: k.Title, Open: open, Flags: flags})
 	}
 	for i := range all {
 		if l.domain != "" {
@@ -85,7 +85,9 @@ func (l *labs) opener(
 }
 
 // connect opens the deployment of an application, and keeps it until the terminal ends.
-func (l *labs) connect(ctx context.Context, reference string, q api.ManagerRequest, progress func(i18n.Text)) (live.Lab, error) {
+func (l *labs) connect(
+	ctx context.Context, reference string, q api.ManagerRequest, progress func(i18n.Text),
+) (live.Lab, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, i18n.Errorf("find the program for shells: %w", err)
@@ -94,7 +96,7 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 	defer opened()
 	far := remote.Options{Quiet: true, Progress: func(text i18n.Text) {
 		if progress != nil && opening.Err() == nil { // later, the terminal shows what the gateway reports
-			progress(i18n.Pending(text))
+			progress(text)
 		}
 	}}
 	here := func(g *server.Gateway) { g.Waiting, g.Folder, q.Attached = l.standby.Take(), true, l.attached }
@@ -116,12 +118,10 @@ func (l *labs) connect(ctx context.Context, reference string, q api.ManagerReque
 		if reason := edit.Outdated(ctx, d.Source); reason != "" {
 			return i18n.Errorf("%s", reason)
 		}
-		report := func(text string) { progress(i18n.Pending(text)) }
-		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices, Progress: report}.RunSaved(ctx)
+		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices, Progress: progress}.RunSaved(ctx)
 	}
 	in.Push = func(ctx context.Context, progress func(i18n.Text)) error {
-		report := func(text string) { progress(i18n.Pending(text)) }
-		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Progress: report}.Push(ctx)
+		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Progress: progress}.Push(ctx)
 	}
 	in.ShareKeys = func(ctx context.Context, missing []string) error {
 		_, err := imaging.ShareSealingKeys(ctx, d.Client, missing)

@@ -8,7 +8,6 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker/swarm"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -32,7 +31,7 @@ func preflight(ctx context.Context, h *reach.Host, dir string) (live.Preflight, 
 	}
 	for _, k := range h.Labs() {
 		if k.Destination != "" {
-			a.Labs = append(a.Labs, destinations.Lab{Name: k.Name, Title: i18n.Pending(k.Destination), Machines: k.Machines})
+			a.Labs = append(a.Labs, destinations.Lab{Name: k.Name, Title: k.Destination, Machines: k.Machines})
 		}
 	}
 	if f, err := h.At(root).Find(dir); err == nil {

@@ -138,7 +138,7 @@ func offered() []tui.Sample {
 	var list []tui.Sample
 	for _, s := range samples.All() {
 		list = append(list, tui.Sample{
-			Name: s.Name, Title: i18n.Pending(s.Title),
+			Name: s.Name, Title: s.Title,
 			Open: func() (string, error) { return userconfig.Sample(s, os.Getenv) },
 		})
 	}
