@@ -206,3 +206,21 @@ func TestConsoleShowsTheDisplayName(t *testing.T) {
 		}
 	})
 }
+
+// The page gets the errors of routes and of the port in its language. Other clients keep English.
+func TestConsoleGetsErrorsInItsLanguage(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := newTeam(t)
+		reader := d.token(api.Reader)
+		for _, c := range []struct{ request, english, french string }{
+			{"GET /v1/console/page?view=x", "there is no view", "pas de vue"},
+			{`POST /v1/apply {}`, "role", "rôle"},
+		} {
+			for header, want := range map[string]string{"Accept-Language: fr": c.english, "Roboconf-Language: fr": c.french} {
+				if got := d.send(c.request, reader, header).failure.Message; !strings.Contains(got.String(), want) {
+					t.Errorf("%s with %s: %q, want %q", c.request, header, got, want)
+				}
+			}
+		}
+	})
+}

@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/server/console"
 )
 
 // ioTimeout is how long a request may take to arrive, and a line about a change to be read.
@@ -195,7 +196,7 @@ func (s *response) fail(err error) {
 	}
 	e := errorOf(err)
 	e.SetHeaders(s.w.Header())
-	_ = s.write(statusFor(s.req, e), e) // the client may be gone
+	_ = s.write(statusFor(s.req, e), console.Translate(s.req, e)) // the client may be gone
 }
 
 // end refuses further values: an http.ResponseWriter must not be used after its handler has returned, but work that

@@ -15,7 +15,8 @@ func (m managerServer) handlers(guard *web.Guard) web.Handlers {
 	return web.Handlers{
 		API: m.network(),
 
-		Console: console.Handler(),
+		Console:   console.Handler(),
+		Translate: console.Translate,
 
 		Historical: Historical(m.first, guard),
 	}

@@ -12,6 +12,11 @@ import (
 	"net/http"
 	"path"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 //go:embed assets
@@ -30,7 +35,7 @@ func serveAsset(w http.ResponseWriter, req *http.Request) {
 	if name == "/" {
 		name = "/index.html"
 	}
-	content, err := assets.ReadFile("assets" + name)
+	content, err := readAsset(name)
 	switch {
 	case err != nil:
 		http.NotFound(w, req)
@@ -43,4 +48,25 @@ func serveAsset(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("ETag", fmt.Sprintf(`"%.12x"`, sha256.Sum256(content)))
 		http.ServeContent(w, req, name, time.Time{}, bytes.NewReader(content))
 	}
+}
+
+func readAsset(name string) ([]byte, error) {
+	if name == wordsFile {
+		return wordsModule(), nil
+	}
+	return assets.ReadFile("assets" + name)
+}
+
+// headerLanguage has the language of the page. Accept-Language would also change the answers for other clients.
+const headerLanguage = "Roboconf-Language"
+
+// Translate returns an error in the language of the page that sent a request. For other clients, it does not change.
+func Translate(req *http.Request, err *api.Error) *api.Error {
+	lang := diag.ParseLanguage(req.Header.Get(headerLanguage))
+	if lang == diag.English {
+		return err
+	}
+	translated := *err
+	translated.Message = i18n.Raw(locale.In(lang, err.Message))
+	return &translated
 }

@@ -1,13 +1,16 @@
 package console
 
 import (
+	"encoding/json"
 	"io/fs"
 	"net/http"
 	"net/http/httptest"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -15,15 +18,15 @@ import (
 // served returns all files of the page, one after the other.
 func served(t *testing.T) string {
 	var all strings.Builder
-	files, _ := fs.ReadDir(assets, "assets")
-	for _, f := range files {
-		req := httptest.NewRequest(http.MethodGet, "/"+f.Name(), nil)
+	files, _ := fs.Glob(assets, "assets/*")
+	for _, file := range append(files, wordsFile) {
+		req := httptest.NewRequest(http.MethodGet, "/"+path.Base(file), nil)
 		first, second := httptest.NewRecorder(), httptest.NewRecorder()
 		Handler().ServeHTTP(first, req)
 		req.Header.Set("If-None-Match", first.Header().Get("ETag"))
 		Handler().ServeHTTP(second, req)
 		if !strings.Contains(first.Header().Get("Content-Type"), "/") || second.Code != http.StatusNotModified {
-			t.Errorf("%s: %d %v, then %d", f.Name(), first.Code, first.Header(), second.Code)
+			t.Errorf("%s: %d %v, then %d", path.Base(file), first.Code, first.Header(), second.Code)
 		}
 		all.Write(first.Body.Bytes())
 	}
@@ -37,16 +40,25 @@ func TestPageIsSmall(t *testing.T) {
 	}
 }
 
+// The tests of package locale check that each of pageTexts is in the catalogue.
 func TestEveryTextOfThePageHasItsFrench(t *testing.T) {
-	all, french := served(t), map[string]string{}
-	for _, m := range regexp.MustCompile(`(?m)^  "(.+)":\s+"(.+)",$`).FindAllStringSubmatch(all, -1) {
-		if french[m[1]] = m[2]; !strings.Contains(all, "text('"+m[1]+"'") {
-			t.Errorf("no script has %q: remove it from french.js", m[1])
+	all := served(t)
+	_, table, _ := strings.Cut(all, "export const translations = ")
+	var words struct{ Fr map[string]string }
+	if err := json.NewDecoder(strings.NewReader(table)).Decode(&words); err != nil || words.Fr["Log in"] != "Se connecter" {
+		t.Fatal(words, err)
+	}
+	for english := range words.Fr {
+		if !strings.Contains(all, "text('"+english+"'") {
+			t.Errorf("no script has %q: remove it from pageTexts", english)
 		}
 	}
 	for _, m := range regexp.MustCompile(`\btext\('([^']+)'`).FindAllStringSubmatch(all, -1) {
-		if text := french[m[1]]; text == "" || strings.Count(text, "{}") != strings.Count(m[1], "{}") {
-			t.Errorf("french.js has %q for %q", text, m[1])
+		switch french := words.Fr[m[1]]; {
+		case french == "":
+			t.Errorf("add %q to pageTexts", m[1])
+		case strings.Count(french, "%s") != strings.Count(m[1], "%s"), strings.Contains(french, "|"):
+			t.Errorf("the page cannot fill in %q for %q", french, m[1])
 		}
 	}
 }
@@ -78,13 +90,13 @@ func TestActsAreQuotedCommands(t *testing.T) {
 }
 
 func TestUnknownStatesAreCountedApart(t *testing.T) {
-	for want, got := range map[string]string{
+	for want, got := range map[string]i18n.Text{
 		"2 of 6 started":              startedWords(2, 0, 6),
 		"2 of 6 started, 4 not known": startedWords(2, 4, 6),
 		"the state is not known":      startedWords(0, 6, 6),
 		"0 of 0 started":              startedWords(0, 0, 0),
 	} {
-		if got != want {
+		if got.String() != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

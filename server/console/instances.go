@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -46,37 +46,37 @@ func toneOf(s manager.Status) api.Tone {
 }
 
 func (p presenter) rows(app api.App) []api.InstanceRow {
-	rows, present := make([]api.InstanceRow, len(app.Statuses)), explain.At(time.Now(), app.Graph, app.Statuses)
+	rows, now := make([]api.InstanceRow, len(app.Statuses)), explain.At(time.Now(), app.Graph, app.Statuses)
 	for i, s := range app.Statuses {
-		rows[i] = p.row(present, s)
+		rows[i] = p.row(now, s)
 	}
 	return rows
 }
 
-func (p presenter) row(present *explain.Present, s manager.Status) api.InstanceRow {
-	sum := present.Summary(s)
-	row := api.InstanceRow{Path: s.Path, Component: s.Component, State: p.badge(toneOf(s), sum.Word.String()), Since: s.Since}
+func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
+	sum := now.Summary(s)
+	row := api.InstanceRow{Path: s.Path, Component: s.Component, State: p.badge(toneOf(s), sum.Word), Since: s.Since}
 	if s.Unknown {
 		row.Since = time.Time{}
 	} else if s.Unreachable != nil {
 		row.Since = s.Unreachable.Since
 	}
-	tags := p.sayAll(string(s.Age))
+	tags := p.sayAll(present.RolloutTag(manager.Status{Age: s.Age}))
 	if s.Weight != nil {
-		tags = append(tags, p.Say(fmt.Sprintf("weight %d", *s.Weight)))
+		tags = append(tags, p.Say(i18n.Textf("weight %d", *s.Weight)))
 	}
 	if s.Surge {
 		tags = append(tags, p.Say("surge"))
 	}
 	row.Tag = strings.Join(tags, ", ")
-	details := slices.DeleteFunc([]string{s.Address, row.Tag, p.Say(sum.Reason().String())}, func(d string) bool { return d == "" })
+	details := slices.DeleteFunc([]string{s.Address, row.Tag, p.Say(sum.Reason())}, func(d string) bool { return d == "" })
 	row.Details = sanitize.Plain(strings.Join(details, " · "))
 	return row
 }
 
 // health returns the card of an application.
 func (p presenter) health(app api.App) api.Card {
-	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.sayAll(app.Damaged)}
+	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.sayAll(i18n.Pending(app.Damaged))}
 	card.Facts = known(p.fact("Environment", p.Environment))
 	count, started, outdated, worst := map[api.Tone]int{}, 0, 0, api.ToneOff
 	for _, s := range app.Statuses {
@@ -95,29 +95,29 @@ func (p presenter) health(app api.App) api.Card {
 	}
 	card.Badges = []api.Badge{p.badge(worst, startedWords(started, count[api.ToneUnknown], len(app.Statuses)))}
 	if outdated > 0 {
-		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, fmt.Sprintf("outdated instances: %d", outdated)))
+		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, i18n.Textf("outdated instances: %d", outdated)))
 	}
 	if app.Rollout.HasSteps() {
 		card.Badges = append(card.Badges, p.rolloutBadge(app.Rollout))
 	}
 	if n := len(app.Automation.Alarms); n > 0 {
-		card.Badges = append(card.Badges, p.badge(api.ToneFailed, fmt.Sprintf("alarms: %d", n)))
+		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alarms: %d", n)))
 	}
 	for _, f := range p.Faults() {
-		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, "injected fault: "+f.Fault))
+		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, i18n.Textf("injected fault: %s", f.Fault)))
 	}
 	return card
 }
 
 // startedWords counts instances as roboconf status does.
-func startedWords(started, unknown, all int) string {
+func startedWords(started, unknown, all int) i18n.Text {
 	switch unknown {
 	case 0:
-		return fmt.Sprintf("%d of %d started", started, all)
+		return i18n.Textf("%d of %d started", started, all)
 	case all:
 		return "the state is not known"
 	}
-	return fmt.Sprintf("%d of %d started, %d not known", started, all, unknown)
+	return i18n.Textf("%d of %d started, %d not known", started, all, unknown)
 }
 
 // summary is health with the acts on all instances.
@@ -145,8 +145,8 @@ func (p presenter) applications() []api.Section {
 			card.Lines = append(card.Lines, sanitize.Plain(app.Description))
 		}
 		_, worst := app.Info()
-		card.Output = p.sayAll(worst.String())
-		card.Links = []api.PageLink{other.linkTo("Open the application "+card.Title, url.Values{})}
+		card.Output = p.sayAll(i18n.Pending(worst))
+		card.Links = []api.PageLink{other.linkTo(i18n.Textf("Open the application %s", card.Title), url.Values{})}
 		all.Cards = append(all.Cards, card)
 	}
 	return []api.Section{all}
@@ -170,9 +170,9 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
 		p.linkTo("Its timeline", url.Values{"view": {"timeline"}, "path": {path}}),
 	}
-	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(i18n.Strings(e.Reasons)...)}
+	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(i18n.PendingAll(e.Reasons)...)}
 	for _, advice := range e.Advice {
-		why.Lines = append(why.Lines, p.Say("→ "+advice.String()))
+		why.Lines = append(why.Lines, p.Say(i18n.Textf("→ %s", advice)))
 	}
 	for _, line := range e.Output {
 		why.Output = append(why.Output, sanitize.Plain(line))
@@ -190,10 +190,10 @@ func (p presenter) instanceActs(s manager.Status) []api.Act {
 		undeploy = manager.UndeployAll{Path: s.Path}
 	}
 	return []api.Act{
-		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State).String()),
-		p.operationAct("Stop", request(lifecycle.DeployedStopped), stops, unstoppable.String()),
-		p.operationAct("Restart", manager.Restart{Path: s.Path}, restarts, unstoppable.String()),
-		p.operationAct("Undeploy", undeploy, deletes, explain.NotDeployed(s.State).String()),
+		p.operationAct("Start", request(lifecycle.DeployedStarted), "", explain.NotStartable(s.State)),
+		p.operationAct("Stop", request(lifecycle.DeployedStopped), stops, unstoppable),
+		p.operationAct("Restart", manager.Restart{Path: s.Path}, restarts, unstoppable),
+		p.operationAct("Undeploy", undeploy, deletes, explain.NotDeployed(s.State)),
 		p.operationAct("Deploy and start all below", manager.DeployAndStart{Path: s.Path}, "", ""),
 	}
 }

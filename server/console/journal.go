@@ -2,11 +2,10 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -65,13 +64,13 @@ func (p presenter) timelineEntry(r api.Record) (api.JournalEntry, bool) {
 	if !listed && r.Kind != "rollout" {
 		return api.JournalEntry{}, false
 	}
-	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Say(e.Text)}
+	out := api.JournalEntry{Seq: r.Seq, Time: r.At, Path: e.Path, Text: p.Say(e.Words)}
 	if state, err := lifecycle.ParseState(e.To); e.Kind == trace.State && err == nil {
-		if out.State = p.badge(toneOfState(state), state.Word()); e.Problem {
+		if out.State = p.badge(toneOfState(state), state.Words()); e.Problem {
 			out.State.Tone = api.ToneFailed
 		}
-	} else if why, refused := strings.CutPrefix(e.Text, "refused: "); refused {
-		out.State, out.Text = p.badge(api.ToneFailed, "refused"), p.Say(why)
+	} else if r.Kind == "refusal" {
+		out.State, out.Text = p.badge(api.ToneFailed, "refused"), p.Say(recorded.Refusal(r))
 	}
 	return out, true
 }
@@ -105,7 +104,7 @@ func (p presenter) logEntry(l api.LogLine) api.JournalEntry {
 	e.Source, e.Text = sanitize.Plain(l.Op), sanitize.Plain(l.Text)
 	switch {
 	case l.Skipped > 0:
-		e.State = p.badge(api.ToneWaiting, fmt.Sprintf("lines missing before this one: %d", l.Skipped))
+		e.State = p.badge(api.ToneWaiting, i18n.Textf("lines missing before this one: %d", l.Skipped))
 	case l.Cut:
 		e.State = p.badge(api.ToneWaiting, "output is missing after this line")
 	case l.Stream == "err":

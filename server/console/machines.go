@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/target"
@@ -17,7 +18,7 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 		return []api.Section{{Note: p.Say("No machine of this application is in a cloud that charges for it.")}}, err
 	}
 	record := p.Current()
-	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]string{bill.String()}, i18n.Strings(advice)...)...)}
+	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]i18n.Text{i18n.Pending(bill.Until(0))}, advice...)...)}
 	total.Facts = known(p.fact("Monthly budget", record.Target[target.Budget]), p.fact("Date of the prices", bill.Date),
 		p.timeFact("Machines expire", record.RecordedStatus().Expires))
 	parts := api.Card{Title: p.Say("Monthly costs of the parts")}
@@ -26,7 +27,7 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 		if l.Unknown {
 			amount = p.Say("costs are unknown")
 		}
-		parts.Facts = append(parts.Facts, p.fact(fmt.Sprintf("%d × %s", l.Count, l.What), amount))
+		parts.Facts = append(parts.Facts, p.fact(i18n.Textf("%d × %s", l.Count, l.What), amount))
 	}
 	note := p.Say("An estimate for the machines that exist now, from the prices in the files of the application.")
 	return []api.Section{{Note: note, Cards: []api.Card{total, parts}}}, err
@@ -43,15 +44,17 @@ func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
 }
 
 func (p presenter) drift(d api.Drift) api.Card {
-	card := api.Card{Title: d.Path, Badges: []api.Badge{p.badge(api.ToneWaiting, d.What)}}
-	card.Facts = []api.Fact{p.fact("Expected", p.Say(d.Want)), p.fact("Actual", p.Say(d.Has))}
+	card := api.Card{Title: d.Path, Badges: []api.Badge{p.badge(api.ToneWaiting, present.DriftSubject(d))}}
+	card.Facts = []api.Fact{
+		p.fact("Expected", p.Say(present.DriftValue(d.Want))), p.fact("Actual", p.Say(present.DriftValue(d.Has))),
+	}
 	for _, choice := range d.Choices() {
-		a := map[string]api.Act{
-			api.DriftRepair:  {Title: "Repair"},
-			api.DriftReplace: {Title: "Replace", Warning: deletes},
-			api.DriftAccept:  {Title: "Accept"},
+		a := map[string]act{
+			api.DriftRepair:  {title: "Repair"},
+			api.DriftReplace: {title: "Replace", warning: deletes},
+			api.DriftAccept:  {title: "Accept"},
 		}[choice]
-		a.Command = p.command("drift", "--"+choice, d.Path)
+		a.command = p.command("drift", "--"+choice, d.Path)
 		card.Acts = append(card.Acts, offer(p, api.PostDrift, api.DriftRequest{Drift: d, Choice: choice}, a))
 	}
 	return card

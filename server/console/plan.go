@@ -22,7 +22,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	if err != nil {
 		return nil, err
 	}
-	card := api.Card{Title: p.Say("Steps"), Output: p.sayAll(planline.Strings(plan.Lines)...)}
+	card := api.Card{Title: p.Say("Steps"), Output: p.lines(plan.Lines)}
 	section := api.Section{Note: p.Say("The plan compares the deployment with the files on the host of the manager.")}
 	if q.Back {
 		section.Note = p.Say("This plan returns to an earlier release.")
@@ -34,8 +34,7 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 	}
 	switch {
 	case plan.Conflict != nil:
-		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)},
-			p.sayAll(planline.Strings(present.Conflict(*plan.Conflict))...)
+		card.Badges, card.Output = []api.Badge{p.badge(api.ToneFailed, planRefused)}, p.lines(present.Conflict(*plan.Conflict))
 	case plan.Rollout != nil && !plan.Settings: // these files are applied already
 		card.Badges = []api.Badge{p.rolloutBadge(*plan.Rollout)}
 		card.Links = []api.PageLink{p.linkTo("Show the rollout", url.Values{"view": {"rollout"}})}
@@ -50,31 +49,35 @@ func (p presenter) plan(ctx context.Context, q api.PlanQuery) ([]api.Section, er
 		return []api.Section{section}, nil
 	}
 	if r, err := p.Rehearse(ctx, query); err == nil { // the plan does not depend on it
-		if section.Cards[0].Output = append(p.sayAll(planline.Strings(present.Visitor(r.Visitor))...), card.Output...); !r.Quick {
+		if section.Cards[0].Output = append(p.lines(present.Visitor(r.Visitor)), card.Output...); !r.Quick {
 			section.Cards = append(section.Cards, api.Card{
-				Title: p.Say("Simulation"), Lines: p.sayAll(planline.Strings(present.Rehearsal(r))...),
-				Output: present.Timeline(r, timelineWidth, i18n.Text.String),
+				Title: p.Say("Simulation"), Lines: p.lines(present.Rehearsal(r)), Output: present.Timeline(r, timelineWidth, p.Say),
 			})
 		}
 	}
 	return []api.Section{section}, nil
 }
 
-const planRefused = "this plan is refused, for the reasons that it lists"
+// lines translates the lines of a plan that are not empty.
+func (p presenter) lines(lines []planline.Line) []string {
+	return p.sayAll(planline.Texts(planline.Align(lines, p.Say))...)
+}
+
+const planRefused i18n.Text = "this plan is refused, for the reasons that it lists"
 
 // applyAct applies only the plan that is shown. It confirms nothing, so an environment asks for its name.
 func (p presenter) applyAct(q api.PlanQuery, plan api.Plan) api.Act {
-	a := api.Act{Title: "Apply this plan", Command: p.applyCommand(q, plan.Digest), Confirm: plan.Confirm}
+	a := act{title: "Apply this plan", command: p.applyCommand(q, plan.Digest), confirm: plan.Confirm}
 	if plan.Destroys > 0 {
-		a.Warning = applies
+		a.warning = applies
 	}
 	switch {
 	case plan.Blocked() != nil || len(plan.Refused) > 0:
-		a.Off = planRefused
+		a.off = planRefused
 	case len(plan.Untrusted) > 0:
-		a.Off = "the files use the host of the manager, which only the command can allow"
+		a.off = "the files use the host of the manager, which only the command can allow"
 	case len(plan.Missing) > 0:
-		a.Off = "the manager lacks these secrets: " + strings.Join(plan.Missing, ", ")
+		a.off = i18n.Textf("the manager lacks these secrets: %s", strings.Join(plan.Missing, ", "))
 	}
 	request := api.ApplyRequest{PlanQuery: q, Approval: api.Approval{Shown: plan.Digest}, Detach: true}
 	return offer(p, api.PostApply, request, a)

@@ -7,7 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -28,44 +29,38 @@ func (p presenter) releases() ([]api.Section, error) {
 }
 
 func (p presenter) rolloutBadge(r manager.RolloutStatus) api.Badge {
+	tone := api.ToneBusy
 	switch {
 	case r.Failed:
-		return p.badge(api.ToneFailed, "rollout failed")
-	case r.State == manager.RolloutPaused:
-		return p.badge(api.ToneWaiting, "rollout paused")
-	case r.State == manager.RolloutStalled:
-		return p.badge(api.ToneWaiting, "rollout stalled")
-	case r.Stage != "":
-		return p.badge(api.ToneWaiting, "rollout at a gate")
+		tone = api.ToneFailed
+	case r.State == manager.RolloutPaused, r.State == manager.RolloutStalled, r.Stage != "":
+		tone = api.ToneWaiting
 	}
-	return p.badge(api.ToneBusy, "rolling out")
+	return p.badge(tone, present.RolloutLabel(r))
 }
 
 func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	done, all := r.Progress()
 	card := api.Card{
-		Title: p.Say(fmt.Sprintf("Rollout %d", r.ID)), Badges: []api.Badge{p.rolloutBadge(r)},
+		Title: p.Say(present.RolloutTitle(r)), Badges: []api.Badge{p.rolloutBadge(r)},
 		Shares: []api.Share{{Tone: api.ToneOK, Count: done}, {Tone: api.ToneOff, Count: all - done}},
-		Lines:  p.sayAll(strings.TrimPrefix(r.Reason, r.Stage+": "), explain.NotForRollout(r, manager.AbortRollout{}).String()),
+		Lines:  p.sayAll(r.Detail(), explain.NotForRollout(r, manager.AbortRollout{})),
 		Facts:  known(p.fact("Progress", fmt.Sprintf("%d/%d", done, all)), p.timeFact("Since", r.Began)),
-	}
-	if r.Release > 0 {
-		card.Title = p.Say(fmt.Sprintf("Rollout %d, to release %d", r.ID, r.Release))
 	}
 	if r.State == manager.RolloutRunning {
 		card.Facts = known(append(card.Facts, p.timeFact("The gate opens", r.Until))...)
 	}
-	for k, stage := range r.Stages {
-		b := p.badge(api.ToneOff, "to come: "+stage)
+	for k := range r.Stages {
+		tone := api.ToneOff
 		if k < r.Passed {
-			b = p.badge(api.ToneOK, "passed: "+stage)
+			tone = api.ToneOK
 		} else if k == r.Passed && r.Stage != "" {
-			b = p.badge(api.ToneWaiting, "at this gate: "+stage)
+			tone = api.ToneWaiting
 		}
-		card.Stages = append(card.Stages, b)
+		card.Stages = append(card.Stages, p.badge(tone, present.StageLabel(r, k)))
 	}
-	control := func(title string, op manager.Op, warning string) api.Act {
-		return p.operationAct(title, op, warning, explain.NotForRollout(r, op).String())
+	control := func(title i18n.Text, op manager.Op, warning i18n.Text) api.Act {
+		return p.operationAct(title, op, warning, explain.NotForRollout(r, op))
 	}
 	card.Acts = []api.Act{
 		control("Promote", manager.PromoteRollout{}, promotes),
@@ -76,38 +71,30 @@ func (p presenter) rollout(r manager.RolloutStatus) api.Card {
 	return card
 }
 
-func (p presenter) releaseName(n api.ReleaseName) string {
-	if n.Number == 0 {
-		return ""
-	}
-	name := p.Say(fmt.Sprintf("Release %d", n.Number))
-	if n.Version != "" {
-		name += " (" + sanitize.Plain(n.Version) + ")"
-	}
-	return name
-}
+func (p presenter) releaseName(n api.ReleaseName) string { return p.Say(present.ReleaseTitle(n)) }
 
 func (p presenter) release(r api.Release) api.Card {
-	result := map[api.Result]api.Badge{
-		api.ReleasePending:  p.badge(api.ToneBusy, "no result yet"),
-		api.ReleaseGood:     p.badge(api.ToneOK, "good release"),
-		api.ReleaseApplied:  p.badge(api.ToneWaiting, "some instances kept older files"),
-		api.ReleaseFailed:   p.badge(api.ToneFailed, "failed release"),
-		api.ReleaseAborted:  p.badge(api.ToneFailed, "aborted release"),
-		api.ReleaseReplaced: p.badge(api.ToneOff, "replaced by the next one"),
+	tone := map[api.Result]api.Tone{
+		api.ReleasePending:  api.ToneBusy,
+		api.ReleaseGood:     api.ToneOK,
+		api.ReleaseApplied:  api.ToneWaiting,
+		api.ReleaseFailed:   api.ToneFailed,
+		api.ReleaseAborted:  api.ToneFailed,
+		api.ReleaseReplaced: api.ToneOff,
 	}[r.Result]
+	result := p.badge(tone, present.ReleaseLabel(r.Result))
 	changes := strings.Join(r.Changes, ", ")
 	if more := r.Changed - len(r.Changes); more > 0 {
 		changes += fmt.Sprintf(" (+%d)", more)
 	}
-	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.sayAll(r.Reason.String())}
+	card := api.Card{Title: p.releaseName(r.Name()), Badges: []api.Badge{result}, Lines: p.sayAll(r.Reason)}
 	card.Facts = known(p.timeFact("Date", r.Applied), p.fact("By", r.By), p.fact("Changes", changes),
 		p.fact("Returns to", p.releaseName(api.ReleaseName{Number: r.Returns})))
 	if r.Current {
 		card.Badges = append(card.Badges, p.badge(api.ToneOff, "current release"))
 	} else {
 		to := url.Values{"view": {"plan"}, "release": {strconv.Itoa(r.Number)}}
-		card.Links = []api.PageLink{p.linkTo(fmt.Sprintf("Plan the return to release %d", r.Number), to)}
+		card.Links = []api.PageLink{p.linkTo(i18n.Textf("Plan the return to release %d", r.Number), to)}
 	}
 	return card
 }

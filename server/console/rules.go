@@ -1,11 +1,11 @@
 package console
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -24,7 +24,7 @@ func (p presenter) automation(a manager.Automation) []api.Section {
 		rules.Acts = []api.Act{p.operationAct("Freeze all rules", manager.SetRule{Do: manager.Freeze}, "", "")}
 	}
 	return slices.DeleteFunc([]api.Section{
-		sectionOf(p.Say("Alarms"), a.Alarms, p.alarm), rules, sectionOf(p.Say("Probes"), a.Probes, p.probe),
+		sectionOf(p.Say("Alarms"), a.AlarmWords(), p.alarm), rules, sectionOf(p.Say("Probes"), a.Probes, p.probe),
 		sectionOf(p.Say("Jobs"), a.Jobs, p.job), sectionOf(p.Say("Commands"), a.Runs, p.run),
 	}, func(s api.Section) bool { return s.Cards == nil && s.Note == "" })
 }
@@ -38,12 +38,12 @@ func sectionOf[T any](title string, objects []T, card func(T) api.Card) api.Sect
 	return s
 }
 
-func (p presenter) alarm(text string) api.Card {
+func (p presenter) alarm(text i18n.Text) api.Card {
 	return api.Card{Title: p.Say(text), Badges: []api.Badge{p.badge(api.ToneFailed, "alarm")}}
 }
 
 func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
-	control := func(title string, do manager.RuleControl) api.Act {
+	control := func(title i18n.Text, do manager.RuleControl) api.Act {
 		return p.operationAct(title, manager.SetRule{Name: r.Name, Do: do}, "", "")
 	}
 	card := api.Card{Title: sanitize.Plain(r.Name), Acts: []api.Act{control("Let the rule only observe", manager.Observe)}}
@@ -58,11 +58,11 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 		state = p.badge(api.ToneOff, "frozen")
 	}
 	card.Badges = append([]api.Badge{state}, p.failure(r.Result)...)
-	card.Lines = []string{sanitize.Plain(r.When() + " → " + strings.Join(r.Commands, ", "))}
+	card.Lines = p.sayAll(i18n.Textf("%s → %s", r.WhenWords(), strings.Join(r.Commands, ", ")))
 	if r.Scale != nil {
-		card.Lines = p.sayAll(r.Scale.Reading(), r.Scale.Size())
+		card.Lines = p.sayAll(r.Scale.ReadingWords(), r.Scale.SizeWords())
 	}
-	card.Lines = append(card.Lines, p.sayAll(r.Next(time.Now(), p.clock)...)...)
+	card.Lines = append(card.Lines, p.sayAll(r.NextWords(time.Now(), p.clock)...)...)
 	card.Lines = slices.DeleteFunc(card.Lines, func(line string) bool { return line == state.Label })
 	last := p.timeFact("Last run", r.Last)
 	if r.Observed {
@@ -76,17 +76,17 @@ func (p presenter) rule(r manager.RuleStatus, frozen bool) api.Card {
 func (p presenter) failure(r manager.Result) []api.Badge {
 	switch r.Ending {
 	case manager.CommandFailed:
-		return []api.Badge{p.badge(api.ToneFailed, "run failed at "+p.clock(r.At))}
+		return []api.Badge{p.badge(api.ToneFailed, i18n.Textf("run failed at %s", p.clock(r.At)))}
 	case manager.CommandSkipped:
-		return []api.Badge{p.badge(api.ToneWaiting, "run skipped at "+p.clock(r.At))}
+		return []api.Badge{p.badge(api.ToneWaiting, i18n.Textf("run skipped at %s", p.clock(r.At)))}
 	case manager.CommandCancelled:
-		return []api.Badge{p.badge(api.ToneOff, "run cancelled at "+p.clock(r.At))}
+		return []api.Badge{p.badge(api.ToneOff, i18n.Textf("run cancelled at %s", p.clock(r.At)))}
 	}
 	return nil
 }
 
 func (p presenter) probe(s manager.ProbeStatus) api.Card {
-	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.sayAll(s.Notes()...)}
+	card := api.Card{Title: sanitize.Plain(s.Component + " " + s.Name()), Lines: p.sayAll(s.NotesWords()...)}
 	card.Facts = known(p.fact("Value", s.Value()), p.timeFact("Last check", s.At))
 	if s.Failing > 0 {
 		card.Badges = []api.Badge{p.badge(api.ToneFailed, "the check fails")}
@@ -94,7 +94,7 @@ func (p presenter) probe(s manager.ProbeStatus) api.Card {
 		card.Badges = []api.Badge{p.badge(api.ToneWaiting, "the event holds")}
 	}
 	if n := s.Numbers; n != nil && n.Count > 1 && !s.Code() {
-		text := fmt.Sprintf("mean of %d, min %s, max %s", n.Count, status.Figure(n.Min), status.Figure(n.Max))
+		text := i18n.Textf("mean of %d, min %s, max %s", n.Count, status.Figure(n.Min), status.Figure(n.Max))
 		card.Lines = append(card.Lines, p.Say(text))
 	}
 	if len(s.History) > 0 {
@@ -120,7 +120,7 @@ func (p presenter) run(c manager.CommandStatus) api.Card {
 	}
 	return api.Card{
 		Title: sanitize.Plain(c.Command), Badges: []api.Badge{state}, Facts: known(p.timeFact("Since", c.Started)),
-		Lines: p.sayAll("run by " + strings.TrimSpace(c.Origin+" "+c.By)),
+		Lines: p.sayAll(c.RunBy()),
 		Acts:  []api.Act{p.operationAct("Cancel the command", manager.Cancel{ID: c.ID}, "", "")},
 	}
 }

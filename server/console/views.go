@@ -4,14 +4,15 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -57,7 +58,7 @@ func (v Views) Page(ctx context.Context, q api.PageQuery) (page api.Page, err er
 // presenter writes views for one user.
 type presenter struct {
 	Views
-	book    *locale.Book // nil for English
+	lang    diag.Language
 	zone    *time.Location
 	grant   api.Grant
 	site    []string // the flag of commands that selects the deployment
@@ -76,37 +77,37 @@ func (v Views) presenterFor(ctx context.Context, l api.Locale) (presenter, error
 	switch l.Lang {
 	case "", "en":
 	case "fr":
-		p.book = locale.French()
+		p.lang = diag.French
 	default:
 		return p, api.ErrBadRequest.Errorf("the console has no language %q", l.Lang)
 	}
 	return p, nil
 }
 
-// Say translates a sentence, and removes escape sequences. The tests of package i18n find sentences by this name.
-func (p presenter) Say(english string) string { return p.book.Whole(sanitize.Plain(english)) }
+// Say translates a text, and removes escape sequences.
+func (p presenter) Say(text i18n.Text) string { return sanitize.Plain(locale.In(p.lang, text)) }
 
 // sayAll translates the sentences that are not empty.
-func (p presenter) sayAll(english ...string) (texts []string) {
-	for _, text := range english {
+func (p presenter) sayAll(texts ...i18n.Text) (lines []string) {
+	for _, text := range texts {
 		if text != "" {
-			texts = append(texts, p.Say(text))
+			lines = append(lines, p.Say(text))
 		}
 	}
-	return texts
+	return lines
 }
 
 func (p presenter) clock(t time.Time) string { return t.In(p.zone).Format(time.TimeOnly) }
 
-func (p presenter) badge(tone api.Tone, english string) api.Badge {
-	return api.Badge{Tone: tone, Label: p.Say(english)}
+func (p presenter) badge(tone api.Tone, label i18n.Text) api.Badge {
+	return api.Badge{Tone: tone, Label: p.Say(label)}
 }
 
-func (p presenter) fact(name, text string) api.Fact {
+func (p presenter) fact(name i18n.Text, text string) api.Fact {
 	return api.Fact{Name: p.Say(name), Text: sanitize.Plain(text)}
 }
 
-func (p presenter) timeFact(name string, t time.Time) api.Fact {
+func (p presenter) timeFact(name i18n.Text, t time.Time) api.Fact {
 	return api.Fact{Name: p.Say(name), Time: t}
 }
 
@@ -116,41 +117,48 @@ func known(facts ...api.Fact) []api.Fact {
 }
 
 // linkTo returns a link to a view of the application.
-func (p presenter) linkTo(title string, to url.Values) api.PageLink {
+func (p presenter) linkTo(title i18n.Text, to url.Values) api.PageLink {
 	to.Set("app", p.Name)
 	return api.PageLink{Title: p.Say(title), Fragment: to.Encode()}
 }
 
+// act is an api.Act without its request and its language.
+type act struct {
+	title, warning, off i18n.Text
+	command, confirm    string
+}
+
 // offer completes an act with its request, and translates it. It is off if the user lacks the role of the route.
-func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a api.Act) api.Act {
+func offer[Q, V any](p presenter, route api.Route[Q, V], q Q, a act) api.Act {
 	if !p.grant.Role.Includes(route.Role) {
-		a.Off = fmt.Sprintf("this needs the role %s, and yours is %s", route.Role, p.grant.Role)
+		a.off = i18n.Textf("this needs the role %s, and yours is %s", route.Role, p.grant.Role)
 	}
-	if a.Warning != "" {
-		a.Confirm = p.confirm
+	if a.warning != "" {
+		a.confirm = p.confirm
 	}
 	body, _ := json.Marshal(q) // parameters are plain values
-	a.Route, a.Body = strings.TrimPrefix(route.Path, api.Prefix), string(body)
-	a.Title, a.Warning, a.Off = p.Say(a.Title), p.Say(a.Warning), p.Say(a.Off)
-	return a
+	return api.Act{
+		Title: p.Say(a.title), Warning: p.Say(a.warning), Off: p.Say(a.off), Command: a.command, Confirm: a.confirm,
+		Route: strings.TrimPrefix(route.Path, api.Prefix), Body: string(body),
+	}
 }
 
 // The warnings of acts.
 const (
-	stops    = "This stops the instance and what runs on it. Instances that need it may stop too."
-	stopsAll = "This stops all software of the application. Its machines keep running."
-	restarts = "This stops the instance and what runs on it, then starts them. Instances that need it may stop too."
-	applies  = "This executes the steps of the plan. Some of them stop instances that are running."
-	promotes = "The rollout passes this gate and goes on to the next one, or to its end. Its steps may stop instances."
-	resumes  = "The rollout goes on, and repeats a step that failed. Its steps may stop instances."
-	deletes  = "Undeploy recipes may delete data, and the disks of removed machines are lost."
+	stops    i18n.Text = "This stops the instance and what runs on it. Instances that need it may stop too."
+	stopsAll i18n.Text = "This stops all software of the application. Its machines keep running."
+	restarts i18n.Text = "This stops the instance and what runs on it, then starts them. Instances that need it may stop too."
+	applies  i18n.Text = "This executes the steps of the plan. Some of them stop instances that are running."
+	promotes i18n.Text = "The rollout passes this gate and goes on to the next one, or to its end. Its steps may stop instances."
+	resumes  i18n.Text = "The rollout goes on, and repeats a step that failed. Its steps may stop instances."
+	deletes  i18n.Text = "Undeploy recipes may delete data, and the disks of removed machines are lost."
 )
 
 // operationAct returns the act that sends an operation.
-func (p presenter) operationAct(title string, op manager.Op, warning, off string) api.Act {
+func (p presenter) operationAct(title i18n.Text, op manager.Op, warning, off i18n.Text) api.Act {
 	q, err := api.RequestFor(op)
 	if err != nil {
-		off = cmp.Or(off, err.Error())
+		off = cmp.Or(off, i18n.FromError(err))
 	}
 	verbs, path, hasPath := strings.Cut(operation.Words(op), " /")
 	words := strings.Split(verbs, " ")
@@ -158,7 +166,7 @@ func (p presenter) operationAct(title string, op manager.Op, warning, off string
 		words = append(words, "/"+path)
 	}
 	command := p.command("do", words...)
-	return offer(p, api.PostOperation, q, api.Act{Title: title, Command: command, Warning: warning, Off: off})
+	return offer(p, api.PostOperation, q, act{title: title, command: command, warning: warning, off: off})
 }
 
 // command returns a command about the application.

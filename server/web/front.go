@@ -20,6 +20,8 @@ type Handlers struct {
 	API        http.Handler // gets requests that have the role of their route
 	Console    http.Handler // gets requests without a token
 	Historical http.Handler // admits its requests itself, with the Guard
+	// Translate returns a refusal of the site in the language of a request; nil for English.
+	Translate func(*http.Request, *api.Error) *api.Error
 }
 
 const (
@@ -40,7 +42,7 @@ func (s *Site) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set(name, value)
 	}
 	if err := s.route(x, req); err != nil {
-		writeError(x, req, err)
+		s.writeError(x, req, err)
 	}
 }
 
@@ -137,10 +139,13 @@ func (p *port) checkOrigin(req *http.Request) error {
 	return nil
 }
 
-func writeError(w http.ResponseWriter, req *http.Request, err error) {
+func (s *Site) writeError(w http.ResponseWriter, req *http.Request, err error) {
 	e, coded := errors.AsType[*api.Error](err)
 	if !coded {
 		e = api.ErrRefused.Errorf("%w", err)
+	}
+	if translate := s.handlers().Translate; translate != nil {
+		e = translate(req, e)
 	}
 	e.SetHeaders(w.Header())
 	w.Header().Set("Content-Type", "application/json")

@@ -38,7 +38,7 @@ func openSite(t testing.TB, dir string) *Site {
 		}
 	}
 	s := must(Open(dir, slog.New(slog.DiscardHandler), func(*Guard) Handlers {
-		return Handlers{named("api"), named("console"), named("historical")}
+		return Handlers{named("api"), named("console"), named("historical"), nil}
 	}))
 	t.Cleanup(s.Close)
 	s.Resume()

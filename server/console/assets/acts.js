@@ -39,10 +39,10 @@ function form(question) {
   };
   return h('form', {onsubmit},
     h('h2', {id: 'act-title'}, `${act.title} · ${question.subject}`),
-    h('p', {}, act.off ? text('Not available: {}', act.off) : act.warning),
+    h('p', {}, act.off ? text('Not available: %s', act.off) : act.warning),
     h('p', {class: 'muted'}, text('Equivalent command:')),
     h('pre', {class: 'command'}, act.command),
-    possible && environment && h('label', {}, text('To confirm, type the name of the environment: {}', environment),
+    possible && environment && h('label', {}, text('To confirm, type the name of the environment: %s', environment),
       h('input', {name: 'environment', required: '', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false'})),
     h('p', {class: 'error', role: 'alert'}, error),
     h('div', {class: 'acts'},
@@ -59,7 +59,7 @@ async function send(question, name) {
   const open = dialog.open && shown === question;
   if (!error) {
     if (open) closeDialog();
-    notify(text('Accepted: {}', act.command));
+    notify(text('Accepted: %s', act.command));
     if (open && act.route === 'apply') location.hash = encode({app, view: 'rollout'});
     else reloadPage();
     return;

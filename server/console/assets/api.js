@@ -1,6 +1,7 @@
 // Sends requests as docs/reference/api.md describes them. Errors have its code and args, or the code network.
 
 import {encode, stored} from './state.js';
+import {language} from './text.js';
 
 const failure = ({error, code, args = {}}, status) => Object.assign(new Error(error), {code, args, status});
 
@@ -13,6 +14,7 @@ export async function* values(route, {query = {}, body, headers, signal, onData,
     const response = await fetch(`v1/${route}?${encode(query)}`.replace(/\?$/, ''), {
       method: body ? 'POST' : 'GET', body, signal, cache: 'no-store',
       headers: {
+        'Roboconf-Language': language(),
         ...headers, ...token && {Authorization: `Bearer ${token}`}, ...body && {'Content-Type': 'application/json'},
       },
     });

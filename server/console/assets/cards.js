@@ -14,7 +14,7 @@ const isStale = () =>
 
 // current returns a state with its symbol. Without a connection, it is only the last known one.
 export const current = ({tone, label}) => isStale()
-  ? {tone: 'unknown', symbol: SYMBOLS.unknown, label: text('was: {}', label)} : {tone, symbol: SYMBOLS[tone], label};
+  ? {tone: 'unknown', symbol: SYMBOLS.unknown, label: text('was: %s', label)} : {tone, symbol: SYMBOLS[tone], label};
 
 export const badge = ({tone, label}) =>
   h('span', {class: `badge ${tone}`}, h('span', {'aria-hidden': true}, SYMBOLS[tone]), label);
@@ -41,7 +41,7 @@ function chart({points, step}) {
     svg('svg', {class: 'chart', viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': true},
       svg('path', {class: 'axis', d: `M0 ${y(0)}H100`}), svg('path', {d: d.join('')})),
     h('figcaption', {class: 'muted'},
-      text('Since {}: lowest {}, highest {} (averages over {} s)',
+      text('Since %s: lowest %s, highest %s (averages over %s s)',
         clock(points[0].at), number(least), number(most), step)));
 }
 
@@ -74,7 +74,7 @@ export function pageView() {
   return [
     !isLivePage() && h('div', {class: 'toolbar'},
       h('button', {type: 'button', onclick: reloadPage}, text('Refresh')),
-      at && h('span', {class: 'muted'}, text('As of {}', clock(at)))),
+      at && h('span', {class: 'muted'}, text('As of %s', clock(at)))),
     value ? value.sections.map(section) : placeholder(state.page),
   ];
 }

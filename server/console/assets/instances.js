@@ -50,7 +50,7 @@ function pager(count) {
   const none = state.rows.size ? text('No instance matches the filter.') : text('There are no instances.');
   return h('div', {class: 'toolbar'},
     h('span', {class: 'muted', role: 'status'},
-      count ? text('{} to {} of {}', first + 1, Math.min(first + PAGE_SIZE, count), count) : none),
+      count ? text('%s to %s of %s', first + 1, Math.min(first + PAGE_SIZE, count), count) : none),
     count > PAGE_SIZE && [button(text('Previous'), first - PAGE_SIZE), button(text('Next'), first + PAGE_SIZE)]);
 }
 

@@ -25,7 +25,7 @@ function toolbar({journal, path, limit}) {
     journal === 'logs' && h('a', {href: href({actions: true, path: ''})}, text('Show the actions of users')),
     journal === 'actions' && h('a', {href: href({actions: false})}, text('Show the output of recipes')),
     state.entries.length === limit && [
-      h('span', {class: 'muted'}, text('The last {} entries', limit)),
+      h('span', {class: 'muted'}, text('The last %s entries', limit)),
       limit < MOST && h('a', {href: href({limit: 4 * limit})}, text('Show earlier ones')),
     ]);
 }

@@ -59,7 +59,7 @@ function topBar() {
 function connectionAlert() {
   if (state.connection === 'refused') return explain(state.refusal);
   if (state.connection !== 'lost') return null;
-  return state.heard ? text('Connection lost. This is the state of {}. Reconnecting…', clock(state.heard))
+  return state.heard ? text('Connection lost. This is the state of %s. Reconnecting…', clock(state.heard))
     : text('The manager does not answer.');
 }
 

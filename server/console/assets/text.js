@@ -1,17 +1,17 @@
 // The words of the page itself, and times. Sentences about a deployment come translated from the manager.
 
-import {french} from './french.js';
 import {h} from './dom.js';
 import {stored} from './state.js';
+import {translations} from './words.js'; // made by the manager, see words.go
 
 export const language = () => (stored.language ?? navigator.language).startsWith('fr') ? 'fr' : 'en';
 
 // locale returns the parameters of api.Locale.
 export const locale = () => ({lang: language(), offset: -new Date().getTimezoneOffset()});
 
-// text translates, and replaces each {} by a value.
+// text translates, and replaces each %s by a value.
 export const text = (english, ...values) =>
-  (language() === 'fr' && french[english] || english).replaceAll('{}', () => values.shift());
+  (translations[language()]?.[english] ?? english).replaceAll('%s', () => values.shift());
 
 const formats = {};
 

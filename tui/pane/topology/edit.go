@@ -143,7 +143,7 @@ func (p *Pane) imports() []pane.Intent {
 	t := p.component()
 	var options []pane.Option
 	for _, i := range refactor.Importables(p.app.Graph, t) {
-		options = append(options, pane.Option{Title: i18n.Raw(i.Entry), Detail: i18n.Pending(i.Gives), Do: func() []pane.Intent {
+		options = append(options, pane.Option{Title: i18n.Raw(i.Entry), Detail: i18n.Raw(i.Gives), Do: func() []pane.Intent {
 			return []pane.Intent{pane.Enlists{Component: t.Name, List: "imports", Entry: i.Entry}}
 		}})
 	}

@@ -1,0 +1,114 @@
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/present/locale"
+)
+
+// wordsFile is the module that gives the page its own words.
+const wordsFile = "/words.js"
+
+// wordsModule returns the translations of pageTexts by language and English format.
+var wordsModule = sync.OnceValue(func() []byte {
+	french := map[string]string{}
+	for _, text := range pageTexts {
+		french[text.String()] = locale.In(diag.French, text)
+	}
+	table, _ := json.Marshal(map[string]any{"fr": french}) // it has only strings
+	return fmt.Appendf(nil, "export const translations = %s;\n", table)
+})
+
+// pageTexts has the format of each text(…) in the scripts. They know only %s, in the English order. A test names the
+// formats that are missing or left over.
+var pageTexts = []i18n.Text{
+	"Accepted: %s",
+	"Applications",
+	"Arrows lead to what an instance needs. Dashed arrows are optional.",
+	"As of %s",
+	"Auto",
+	"Cancel",
+	"Close",
+	"Close the details",
+	"Component",
+	"Confirm",
+	"Connecting…",
+	"Connection lost. This is the state of %s. Reconnecting…",
+	"Costs",
+	"Dark",
+	"Details",
+	"Dismiss",
+	"Drift",
+	"Entries, the oldest first",
+	"Filter by path, component or state",
+	"[[page]]Fit",
+	"Follow",
+	"For an environment, add its name:",
+	"Hide healthy instances",
+	"Instance",
+	"Instances",
+	"Language",
+	"[[page]]Light",
+	"[[page]]Live",
+	"Loading…",
+	"Log in",
+	"Log out",
+	"Logs",
+	"Machines only",
+	"[[page]]Next",
+	"Next problem",
+	"No entries yet.",
+	"No instance matches the filter.",
+	"Not available: %s",
+	"Not connected",
+	"Or paste a token",
+	"Picture",
+	"Picture of the instances",
+	"Plan",
+	"[[page]]Previous",
+	"Refresh",
+	"Rollout",
+	"Rules",
+	"Sending…",
+	"Show all instances",
+	"Show earlier ones",
+	"Show the actions of users",
+	"Show the output of recipes",
+	"Since",
+	"Since %s: lowest %s, highest %s (averages over %s s)",
+	"Skip to the content",
+	"Stages",
+	"State",
+	"That is not the name of the environment. Nothing was changed.",
+	"The files or the deployment have changed. Nothing was applied: read the new plan.",
+	"The last %s entries",
+	"The manager does not answer.",
+	"The manager has not answered. The timeline shows whether it got the request.",
+	"Equivalent command:",
+	"Theme",
+	"[[page]]There are no instances.",
+	"This browser is logged out, but the manager has not confirmed the end of the session.",
+	"This command opens the console and logs you in:",
+	"This link was used already or has expired. Run roboconf open for a new one.",
+	"This manager has no such application.",
+	"This token is not valid, or has expired.",
+	"Timeline",
+	"To confirm, type the name of the environment: %s",
+	"Too many requests. Wait a minute, then try again.",
+	"Views",
+	"You are logged out.",
+	"Your session has ended. Log in again.",
+	"[[page]]Zoom in",
+	"[[page]]Zoom out",
+	"[[page]]inside",
+	"[[page]]needed by",
+	"[[page]]needs",
+	"the manager is not connected",
+	"[[page]]unknown",
+	"was: %s",
+	"[[page]]%s to %s of %s",
+}
