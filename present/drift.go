@@ -2,7 +2,6 @@ package present
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
@@ -15,8 +14,8 @@ func Drift(d api.Drift) i18n.Text {
 
 // DriftSubject names what differs. Targets identify it by a keyword of the API, which a name may follow.
 func DriftSubject(d api.Drift) i18n.Text {
-	if keyword, name, _ := strings.Cut(d.What, " "); name != "" && namedSubjects[keyword] != "" {
-		return i18n.Textf(namedSubjects[keyword], name)
+	if kind, name := d.Subject(); name != "" {
+		return i18n.Textf(namedSubjects[kind], name)
 	}
 	return cmp.Or(driftSubjects[d.What], i18n.Raw(d.What))
 }
@@ -25,7 +24,9 @@ func DriftSubject(d api.Drift) i18n.Text {
 func DriftValue(value string) i18n.Text { return cmp.Or(driftValues[value], i18n.Raw(value)) }
 
 var (
-	namedSubjects = map[string]i18n.Text{"label": "label %s", "volume": "volume %s", "disk": "disk %s"}
+	namedSubjects = map[api.DriftKind]i18n.Text{
+		api.DriftOfLabel: "label %s", api.DriftOfVolume: "volume %s", api.DriftOfDisk: "disk %s",
+	}
 	driftSubjects = map[string]i18n.Text{
 		"machine": "machine", "size": "size", "image": "image", "memory": "memory", "labels": "labels", "firewall": "firewall",
 		"address": "address", "public address": "public address", "security group": "security group",

@@ -18,3 +18,12 @@ var formats = []i18n.Text{
 	"[[phrase]]limit %s %s", "[[phrase]]duplicate %s %s", "[[phrase]]fail %s %s %s", "[[phrase]]slow %s %s",
 	"[[phrase]]heal", "[[phrase]]heal %s",
 }
+
+// LineWords is Words for the line of a scenario that injects a fault. Its English is the line itself.
+func LineWords(line string) i18n.Text {
+	f, err := Read(line)
+	if err != nil {
+		return i18n.Raw(line)
+	}
+	return i18n.Merge(line, Words(f))
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -76,7 +77,7 @@ func (p presenter) row(now *explain.Present, s manager.Status) api.InstanceRow {
 
 // health returns the card of an application.
 func (p presenter) health(app api.App) api.Card {
-	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.sayAll(i18n.Pending(app.Damaged))}
+	card := api.Card{Title: sanitize.Plain(p.Title()), Lines: p.sayAll(i18n.Raw(app.Damaged))}
 	card.Facts = known(p.fact("Environment", p.Environment))
 	count, started, outdated, worst := map[api.Tone]int{}, 0, 0, api.ToneOff
 	for _, s := range app.Statuses {
@@ -104,7 +105,7 @@ func (p presenter) health(app api.App) api.Card {
 		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alarms: %d", n)))
 	}
 	for _, f := range p.Faults() {
-		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, i18n.Textf("injected fault: %s", f.Fault)))
+		card.Badges = append(card.Badges, p.badge(api.ToneWaiting, i18n.Textf("injected fault: %s", fault.LineWords(f.Fault))))
 	}
 	return card
 }
@@ -145,7 +146,7 @@ func (p presenter) applications() []api.Section {
 			card.Lines = append(card.Lines, sanitize.Plain(app.Description))
 		}
 		_, worst := app.Info()
-		card.Output = p.sayAll(i18n.Pending(worst))
+		card.Output = p.sayAll(worst)
 		card.Links = []api.PageLink{other.linkTo(i18n.Textf("Open the application %s", card.Title), url.Values{})}
 		all.Cards = append(all.Cards, card)
 	}
@@ -170,7 +171,7 @@ func (p presenter) instance(path string) ([]api.Section, error) {
 		p.linkTo("Its logs", url.Values{"view": {"logs"}, "path": {path}}),
 		p.linkTo("Its timeline", url.Values{"view": {"timeline"}, "path": {path}}),
 	}
-	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(i18n.PendingAll(e.Reasons)...)}
+	why := api.Card{Title: p.Say("Why"), Lines: p.sayAll(e.Reasons...)}
 	for _, advice := range e.Advice {
 		why.Lines = append(why.Lines, p.Say(i18n.Textf("→ %s", advice)))
 	}

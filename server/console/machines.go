@@ -18,7 +18,7 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 		return []api.Section{{Note: p.Say("No machine of this application is in a cloud that charges for it.")}}, err
 	}
 	record := p.Current()
-	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]i18n.Text{i18n.Pending(bill.Until(0))}, advice...)...)}
+	total := api.Card{Title: p.Say("All machines"), Lines: p.sayAll(append([]i18n.Text{bill.Until(0)}, advice...)...)}
 	total.Facts = known(p.fact("Monthly budget", record.Target[target.Budget]), p.fact("Date of the prices", bill.Date),
 		p.timeFact("Machines expire", record.RecordedStatus().Expires))
 	parts := api.Card{Title: p.Say("Monthly costs of the parts")}

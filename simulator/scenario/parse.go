@@ -19,12 +19,17 @@ type Error struct {
 	File         string
 	Line, Column int // from 1; the column counts characters
 	Message      string
+
+	cause error // the *phrase.Mistake of a step; nil for other lines
 }
 
 // Error returns file:line:column and the message.
 func (e *Error) Error() string {
 	return fmt.Sprintf("%s:%d:%d: %s", e.File, e.Line, e.Column, e.Message)
 }
+
+// Unwrap returns the mistake in a step; nil for other lines.
+func (e *Error) Unwrap() error { return e.cause }
 
 // Parse reads a scenario (docs/simulation.md has the format). file is only used in errors. The scenario is never nil:
 // lines with a mistake are left out, and the error joins an *Error for each of them.
@@ -87,14 +92,16 @@ func newLine(file string, number int, text string) line {
 	return line{file, number, text}
 }
 
-func (l line) errorAt(offset int, message string) error {
-	return &Error{l.file, l.number, utf8.RuneCountInString(l.text[:offset]) + 1, message}
+func (l line) errorAt(offset int, message string) *Error {
+	return &Error{l.file, l.number, utf8.RuneCountInString(l.text[:offset]) + 1, message, nil}
 }
 
 func (l line) step() (Step, error) {
 	step, err := readStep(l.text)
 	if invalid := (*phrase.Mistake)(nil); errors.As(err, &invalid) {
-		return nil, l.errorAt(invalid.Offset, invalid.Message.String())
+		located := l.errorAt(invalid.Offset, invalid.Message.String())
+		located.cause = invalid
+		return nil, located
 	}
 	return step, err
 }

@@ -7,16 +7,17 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/runtime/plan"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
 )
 
 var planLines = []i18n.Text{
-	i18n.Textf("1           %s                    %s", i18n.Text("change graph"), i18n.Textf("%s: %s", "Db", i18n.Text("exports"))),
-	i18n.Textf("2  %s  %s            %s", after(1), i18n.Textf("change recipes of %s", "Db"), i18n.Text("files changed")),
-	i18n.Textf("3  %s  %s             %s", after(2), i18n.Textf("update files %s", "/vm/db"),
-		i18n.Textf("%s: used by its restart", i18n.Textf("%s changed", "scripts/start.sh"))),
-	i18n.Textf("4  %s  %s  %s", after(2), i18n.Textf("restart %s with new values", "/vm/db"),
+	i18n.Textf("1           %s                    %s: %s", plan.Graph, "Db", "exports"),
+	i18n.Textf("2  %s  %s %s            %s", after(1), plan.Recipes, i18n.Textf("of %s", "Db"), i18n.Text("files changed")),
+	i18n.Textf("3  %s  %s %s             %s: %s", after(2), plan.Files, "/vm/db",
+		i18n.Textf("%s changed", "scripts/start.sh"), i18n.Text("used by its restart")),
+	i18n.Textf("4  %s  %s %s %s  %s", after(2), plan.Restart, "/vm/db", i18n.Text("with new values"),
 		i18n.Textf("the value of %s changed", "Db.port")),
 }
 

@@ -102,6 +102,7 @@ func (t *Table) Verbs() []string {
 type Mistake struct {
 	Offset  int // in bytes
 	Message i18n.Text
+	Syntax  bool // the message only gives the forms of the whole text
 }
 
 func (m *Mistake) Error() string { return m.Message.String() }
@@ -141,7 +142,7 @@ func (t *Table) Read(text string) (any, error) {
 func explain(verb, text string, problems []failure, near, verbs []string) *Mistake {
 	if len(problems) == 0 {
 		at := len(text) - len(strings.TrimLeft(text, " \t"))
-		return &Mistake{at, i18n.Textf("%q is unknown: write %s", verb, strings.Join(verbs, ", "))}
+		return &Mistake{at, i18n.Textf("%q is unknown: write %s", verb, strings.Join(verbs, ", ")), false}
 	}
 	last := slices.MaxFunc(problems, func(a, b failure) int { return cmp.Compare(a.at, b.at) }).at
 	var arguments, all []string
@@ -157,16 +158,16 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 	for _, messages := range [][]string{arguments, all} {
 		slices.Sort(messages)
 		if messages = slices.Compact(messages); len(messages) == 1 && messages[0] != "" {
-			return &Mistake{last, i18n.Raw(messages[0])}
+			return &Mistake{last, i18n.Raw(messages[0]), false}
 		}
 		if len(messages) > 0 {
 			break
 		}
 	}
 	if len(near) == 1 {
-		return &Mistake{last, i18n.Textf("[[advice]]write %s", near[0])}
+		return &Mistake{last, i18n.Textf("[[advice]]write %s", near[0]), true}
 	}
-	return &Mistake{last, i18n.Textf("[[advice]]write %s or %s", strings.Join(near[:len(near)-1], ", "), near[len(near)-1])}
+	return &Mistake{last, i18n.Textf("[[advice]]write %s or %s", strings.Join(near[:len(near)-1], ", "), near[len(near)-1]), true}
 }
 
 // Write returns the text of a value, and whether a form describes it.

@@ -41,10 +41,10 @@ func TestReadsWhatItWrites(t *testing.T) {
 
 func TestMistakesHaveTheirPlace(t *testing.T) {
 	for text, want := range map[string]Mistake{
-		"  wiat 3s":       {2, `"wiat" is unknown: write note, rename, wait`},
-		"wait long":       {5, "a duration is needed here, like 300ms, 40s or 5m, from 1ms to 366d"},
-		"rename vm as b":  {7, "an instance path is needed here, like /vm/tomcat"},
-		"rename /vm to b": {11, `write "rename PATH as NAME"`},
+		"  wiat 3s":       {2, `"wiat" is unknown: write note, rename, wait`, false},
+		"wait long":       {5, "a duration is needed here, like 300ms, 40s or 5m, from 1ms to 366d", false},
+		"rename vm as b":  {7, "an instance path is needed here, like /vm/tomcat", false},
+		"rename /vm to b": {11, `write "rename PATH as NAME"`, true},
 	} {
 		_, err := table().Read(text)
 		var got *Mistake

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/runtime/explain"
+	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -93,7 +94,7 @@ func (p *Pane) rollout(s manager.Status) {
 func (p *Pane) broken(machine string) {
 	for _, f := range p.view.Faults {
 		if f.About(machine) {
-			text := i18n.Textf("%s (injected fault); end it with %s", f.Text, f.Ends)
+			text := i18n.Textf("%s (injected fault); end it with %s", fault.LineWords(f.Text), f.Ends)
 			p.facts = append(p.facts, fact{label: "fault", value: text, role: theme.Warning, copy: f.Ends, long: true})
 		}
 	}

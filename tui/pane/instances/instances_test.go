@@ -123,14 +123,14 @@ func asked(intents []pane.Intent) string {
 
 func TestKeysAskTheRun(t *testing.T) {
 	for _, tt := range []struct{ path, key, want string }{
-		{"/front/haproxy", "s", "manager.Request{Path:/front/haproxy State:DEPLOYED_STARTED}"},
+		{"/front/haproxy", "s", "operation.Request{Path:/front/haproxy State:DEPLOYED_STARTED}"},
 		{"/app1/tomcat", "s", "Start: it is started"},
-		{"/app1/tomcat", "t", "manager.Request{Path:/app1/tomcat State:DEPLOYED_STOPPED}"},
+		{"/app1/tomcat", "t", "operation.Request{Path:/app1/tomcat State:DEPLOYED_STOPPED}"},
 		{"/front/haproxy", "t", "Stop: it is not started"},
 		{"/app1", "t", "Stop: a machine cannot be stopped, only undeployed"},
-		{"/app1", "d", "manager.DeployAndStart{Path:/app1}"},
-		{"/app1", "u", "manager.UndeployAll{Path:/app1 Software:false Now:false}"},
-		{"/app1/tomcat", "u", "manager.Request{Path:/app1/tomcat State:NOT_DEPLOYED}"},
+		{"/app1", "d", "operation.DeployAndStart{Path:/app1}"},
+		{"/app1", "u", "operation.UndeployAll{Path:/app1 Software:false Now:false}"},
+		{"/app1/tomcat", "u", "operation.Request{Path:/app1/tomcat State:NOT_DEPLOYED}"},
 		{"/app2/tomcat/guestbook", "u", "Undeploy: it is not deployed"},
 		{"/app1/tomcat/guestbook", "w", "why /app1/tomcat/guestbook"},
 		{"/app1", "delete", "delete /app1"},

@@ -65,7 +65,8 @@ func TestEffectsComeFirst(t *testing.T) {
 		{What: "address public", Count: 4},
 		{What: "address", Count: 1, Unknown: true},
 	}}
-	step := planline.Line{Kind: planline.Step, Text: i18n.Join("  ", "3", i18n.Textf("after %s and %d", "1", 2), "change graph", "new")}
+	step := planline.Line{Kind: planline.Step, Text: i18n.Join("  ", "3", i18n.Textf("after %s and %d", "1", 2),
+		"[[step]]change graph", "new")}
 	steps := append([]planline.Line{planline.Notef(bill.Until(time.Hour)), step},
 		planline.Notes(bill.Details())...)
 	p := New()

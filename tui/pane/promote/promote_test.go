@@ -110,7 +110,7 @@ func TestRefusedPlan(t *testing.T) {
 	p := New()
 	why := i18n.Textf("the name of an application cannot change, it is %s; %s",
 		"lamp", i18n.Text("create the application again from its files"))
-	refusal := planline.Warningf(" cannot change the name to %s", "shop").With(why)
+	refusal := planline.Warningf(" cannot %s", i18n.Textf("change the name to %s", "shop")).With(why)
 	p.Update(Opened{Planned: true, Destination: live.Destination{Title: "lab", Remarks: 1, Steps: []planline.Line{refusal}}})
 	g := cell.New(80, 10)
 	p.Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})

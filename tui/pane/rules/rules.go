@@ -10,6 +10,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"github.com/roboconf/workbench/internal/codec/phrase"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
@@ -280,9 +281,9 @@ func (p *Pane) askLoad() []pane.Intent {
 				}
 			}
 			// The form of a whole line of a scenario is no help, because only its end is typed here.
-			var invalid *scenario.Error
-			if errors.As(err, &invalid) && !strings.Contains(invalid.Message, "PATH|") {
-				return []pane.Intent{pane.Tell{Text: i18n.Pending(invalid.Message), Problem: true}}
+			var invalid *phrase.Mistake
+			if errors.As(err, &invalid) && !invalid.Syntax {
+				return []pane.Intent{pane.Tell{Text: invalid.Message, Problem: true}}
 			}
 			return []pane.Intent{pane.Tell{Text: "write a number, such as 300", Problem: true}}
 		},

@@ -63,7 +63,7 @@ func TestRunInFrench(t *testing.T) {
 func TestEventsBeforePaths(t *testing.T) {
 	events, long := &trace.Trace{}, "/worker1/tomcat/guestbook"
 	events.Add(trace.Entry{At: 9 * time.Second, Kind: trace.Recipe, Path: long, From: "start", To: trace.Began})
-	events.Add(trace.Entry{At: 16 * time.Second, Kind: trace.State, Path: "/app2", Text: "removed"})
+	events.Add(trace.Entry{At: 16 * time.Second, Kind: trace.State, Path: "/app2", Words: "removed"})
 	g := cell.New(47, 2)
 	with(events).Draw(g, pane.Frame{Theme: theme.Plain().Speaking(diag.French)})
 	if want := "  9.0s  …guestbook    recette start : début\n 16.0s  /app2       ○ supprimée"; g.Plain() != want {
