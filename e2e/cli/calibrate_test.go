@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/roboconf/workbench/cmd/roboconf/internal/history"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/model"
@@ -18,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/calibrate"
+	"github.com/roboconf/workbench/simulator/calibrate/history"
 	"github.com/roboconf/workbench/simulator/profile"
 	"github.com/roboconf/workbench/simulator/trace"
 )

@@ -90,7 +90,7 @@ var mayReach = []importRule{
 	{"cmd/roboconf", "cmd connects everything", world + engine + conversion + cells + `
 		docs/reference
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
-		catalogue/... cmd/roboconf/internal/history runtime/... docker/... editor/... tui/... samples course internal/...
+		catalogue/... simulator/calibrate/history runtime/... docker/... editor/... tui/... samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
@@ -104,7 +104,7 @@ var mayReach = []importRule{
 		github.com/rabbitmq/amqp091-go`,
 	},
 	{
-		"cmd/roboconf/internal/history", "it connects the history of a deployment to the calibration; it knows no terminal",
+		"simulator/calibrate/history", "it connects the history of a deployment to the calibration; it knows no terminal",
 		world + engine + `
 		simulator/calibrate internal/... runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/...`,

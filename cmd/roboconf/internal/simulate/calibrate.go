@@ -13,13 +13,13 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appfiles"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/history"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/simulator/calibrate"
+	"github.com/roboconf/workbench/simulator/calibrate/history"
 	"github.com/roboconf/workbench/simulator/profile"
 )
 
