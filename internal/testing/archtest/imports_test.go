@@ -39,10 +39,23 @@ func TestRuntimeDoesNotImportTheSimulator(t *testing.T) {
 	}
 }
 
+func TestInternalIsBelowItsUsers(t *testing.T) {
+	for name, reached := range closure(ours(t)) {
+		if !within(name, "internal") || within(name, "internal/testing") {
+			continue
+		}
+		for _, other := range reached {
+			if !outside(other) && !allowed("internal/... model/...", other) {
+				t.Errorf("%s reaches %s: move it beside its users", name, other)
+			}
+		}
+	}
+}
+
 func TestNobodyImportsACommand(t *testing.T) {
 	for _, p := range ours(t) {
 		for _, path := range p.Imports {
-			own := strings.HasPrefix(short(path)+"/", p.Name+"/") // a command has parts
+			own := within(p.Name, "cmd/roboconf") && within(short(path), "cmd/roboconf/internal")
 			if strings.HasPrefix(short(path), "cmd/") && !own {
 				t.Errorf("%s imports %s: commands wire everything, nothing stands on them", p.Name, short(path))
 			}

@@ -31,16 +31,19 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-// ARCHITECTURE.md names the folders of the tree; one that is gone must go there too.
+// ARCHITECTURE.md names the top folders, and those of runtime.
 func TestTheTreeIsThatOfToday(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, p := range ours(t) {
-		last := p.Name[strings.LastIndex(p.Name, "/")+1:]
-		if top, _, _ := strings.Cut(p.Name, "/"); top != "internal" && !strings.HasSuffix(last, "test") && !strings.Contains(string(text), last) {
-			t.Errorf("ARCHITECTURE.md does not speak of %s", p.Name)
+		top, rest, _ := strings.Cut(p.Name, "/")
+		if top == "runtime" {
+			top, _, _ = strings.Cut(rest, "/")
+		}
+		if !strings.HasSuffix(top, "test") && !regexp.MustCompile(`\b`+top+`\b`).Match(text) {
+			t.Errorf("ARCHITECTURE.md does not speak of %s", top)
 		}
 	}
 }

@@ -5,23 +5,26 @@ const (
 	language = `
 		model model/measure model/source model/textfile model/near model/diag model/syntax model/tint
 		model/properties model/decl model/load model/bind model/rule model/command model/probe model/recipe
-		model/external model/image model/packages model/check model/page internal/i18n internal/config/targetkeys internal/config internal/config/sshurl
+		model/external model/image model/packages model/check model/page internal/config/targetkeys internal/config
+		internal/config/sshurl
 		internal/config/profiletext mvdan.cc/sh/v3 model/cron model/job model/rollout github.com/netresearch/go-cron `
 	scripts = `
 		model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
-		model/measure model/probe runtime/manager/reaction runtime/manager/schedule model/job model/cron
+		model/measure model/probe runtime/manager/... runtime/status runtime/operation internal/codec/phrase
+		model/job model/cron
 		runtime/barrier model/properties model/rollout model/bind github.com/netresearch/go-cron `
 	machines = scripts + `
 		runtime/lifecycle internal/codec/jsoncodec runtime/message runtime/fsm runtime/agent runtime/manager
 		runtime/explain internal/codec/phrase runtime/operation `
 	world = language + machines + `
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
-		simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/plan/... `
+		simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/api/planline
+		runtime/api/visit runtime/plan/... `
 	values = `
 		internal/codec/javaprops internal/codec/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
 	settings = `
 		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties
-		internal/i18n internal/config/targetkeys internal/config internal/config/sshurl model/rollout `
+		internal/config/targetkeys internal/config internal/config/sshurl model/rollout `
 	probing = "model/measure runtime/probe runtime/probe/... "
 	yaml    = `
 		github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections
@@ -36,9 +39,10 @@ const (
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
-	clouds = "runtime/target runtime/target/cloud internal/config/targetkeys internal/i18n model model/diag model/source "
+	clouds = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "
 	system = `
-		internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock internal/sys/freeport internal/secretenv
+		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
+		internal/sys/freeport internal/secretenv
 		internal/sys/procmark internal/shellword internal/codec/wal `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
@@ -46,16 +50,17 @@ const (
 	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + sourceParts + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
-		runtime/target/userdata internal/codec/javaprops internal/notify/mail internal/notify/webhook
+		runtime/target/userdata internal/codec/javaprops internal/notify/...
 		internal/secret github.com/emersion/...
 		go.etcd.io/bbolt golang.org/x/sys `
 	fixtures = sourceParts + `
-		internal/codec/javaprops internal/codec/jsonfile internal/testing/wait internal/notify/mail internal/notify/webhook
-		internal/secret internal/trust internal/proxy runtime/... samples
+		internal/codec/javaprops internal/codec/jsonfile internal/testing/wait internal/notify/...
+		internal/secret internal/trust internal/proxy present runtime/... samples
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4 `
 	apiTypes = scripts + settings + `
 		model/bind internal/codec/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
-		runtime/platform/price runtime/api runtime/api/feed internal/codec/phrase runtime/operation runtime/plan/...
+		runtime/platform/price present runtime/api/planline runtime/api/visit runtime/api runtime/api/feed
+		internal/codec/phrase runtime/operation runtime/plan/...
 		internal/trust internal/sys/atomicfile `
 	platformTypes = language + machines + apiTypes + sourceParts + `
 		internal/codec/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
@@ -71,6 +76,7 @@ const (
 	screen   = "the terminal imports no adapter; cmd passes them in"
 	seam     = "an interface package has a few types; all its importers would depend on an adapter in it"
 	leaf     = "it is used everywhere, so it imports no other package of ours"
+	part     = "it is a part of a deployment, which passes in what it needs"
 	sdk      = "the SDK of a cloud stays in the package of its handler"
 )
 
@@ -78,19 +84,21 @@ const (
 type importRule struct{ pkg, why, reach string }
 
 // mayReach has one rule per package, sorted by name. A path that ends with ... stands for all below it. The standard
-// library, model/scalar and internal/sorting are in reach of all; those of system, of all that may use files.
+// library, model/scalar and are in reach of all; those of system, of all that may use files.
 var mayReach = []importRule{
 	{"catalogue/...", "commands and the terminal share it, so it knows only files", language + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"catalogue/edit", "commands and the terminal share it, so it knows only files", language + conversion + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + conversion + `
-		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg
+		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text
+		github.com/rivo/uniseg
 		editor/workspace internal/codec/javaprops editor/scaffold runtime/api/client runtime/plugin/mustache samples`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + conversion + cells + `
-		docs/reference
+		docs/reference cmd/roboconf/internal/...
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal
-		catalogue/... simulator/calibrate/history runtime/... docker/... editor/... tui/... samples course internal/...
+		catalogue/... simulator/calibrate/history present runtime/... docker/... editor/... tui/... diagram/...
+		samples course internal/...
 		software.sslmate.com/... golang.org/x/crypto golang.org/x/image go.etcd.io/bbolt filippo.io/age
 		github.com/rabbitmq/amqp091-go github.com/spf13/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		github.com/aws/... github.com/Azure/... github.com/gophercloud/... simulator/player server/...
@@ -106,9 +114,15 @@ var mayReach = []importRule{
 	{
 		"simulator/calibrate/history", "it connects the history of a deployment to the calibration; it knows no terminal",
 		world + engine + `
-		simulator/calibrate internal/... runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
+		simulator/calibrate internal/... present runtime/... docker/... samples editor/watch github.com/... golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/...`,
 	},
+	{"cmd/roboconf/internal/...", "package main passes in the clouds, whose SDKs make each test slow to link", world + engine + `
+		catalogue/... cmd/roboconf/internal/... course diagram/... docker/... docs/reference editor/... internal/...
+		present runtime/... samples server/... simulator/... tui/... filippo.io/age github.com/coder/websocket k8s.io/...
+		github.com/creack/pty github.com/emersion/... github.com/fsnotify/fsnotify github.com/rabbitmq/amqp091-go
+		github.com/sahilm/fuzzy github.com/spf13/... go.etcd.io/bbolt golang.org/x/... software.sslmate.com/... ` +
+		conversion + cells},
 	{"course", "exercises are values; checking and packing them needs no terminal", world + `
 		runtime/plan/...
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
@@ -123,16 +137,17 @@ var mayReach = []importRule{
 	{"docs/reference", leaf, ""},
 	{"e2e", "it finds programs, and every end-to-end test imports it", "internal/testing/testenv"},
 	{"e2e/...", "end-to-end tests use the product; nothing uses them", world + engine + `
-		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
+		e2e/... internal/... present runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
 		software.sslmate.com/... go.yaml.in/yaml/v4 catalogue/... editor/...`},
 	{"e2e/clustertest/story", "it is an end-to-end test, with the helpers of those", world + engine + `
-		e2e/... internal/... runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
-		software.sslmate.com/... go.yaml.in/yaml/v4 editor/... docs/reference server/... simulator/... tui/...`},
+		e2e/... internal/... present runtime/... docker/... samples github.com/... golang.org/x/... go.etcd.io/bbolt
+		software.sslmate.com/... go.yaml.in/yaml/v4 editor/... docs/reference server/... simulator/... tui/... diagram/...`},
 	{"editor/assist/...", noScreen, language + `
 		editor/langquery editor/names editor/assist/... github.com/sahilm/fuzzy`},
 	{"editor/autosave", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
 	{"editor/compose", "it reads another format, which only new projects need", language + yaml + `
-		editor/detect github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 internal/codec/javaprops internal/shellword`},
+		editor/detect github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 internal/codec/javaprops
+		internal/shellword`},
 	{"editor/detect/...", "a language only reads the files that it is given", language + `
 		editor/detect/... internal/testing/golden internal/shellword github.com/rogpeppe/go-internal
 		github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 golang.org/x/mod go.yaml.in/yaml/v4`},
@@ -163,22 +178,23 @@ var mayReach = []importRule{
 	{"internal/testing/clitest", "it runs the program in tests, and removes what they deployed", world + engine + `
 		docs/reference
 		server/picture diagram diagram/scene internal/cell
-		internal/... runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
+		internal/... present runtime/... docker/... samples tui/tuitest/terminal editor/watch github.com/...
 		golang.org/x/... go.etcd.io/bbolt software.sslmate.com/... server/... simulator/... go.yaml.in/yaml/v4
 		simulator/trace/recorded internal/sanitize`},
 	{"cmd/roboconf/internal/clipboard", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
 	{"internal/sys/daemon", leaf, ""},
 	{"cmd/roboconf/internal/doctor", "it looks at the engine, the broker, the disk and the terminal", world + engine + cells + `
-		docker/... editor/watch internal/... runtime/... samples internal/cell tui/theme github.com/... golang.org/x/...
+		docker/... editor/watch internal/... present runtime/... samples internal/cell tui/theme github.com/...
+		golang.org/x/...
 		go.etcd.io/bbolt software.sslmate.com/... go.yaml.in/yaml/v4`},
 	{"cmd/roboconf/internal/excerpt", "it prints findings with and without a terminal", `
-		model/source model/diag internal/i18n github.com/rivo/uniseg`},
+		model/source model/diag github.com/rivo/uniseg`},
 	{"internal/sys/filelock", leaf, ""},
 	{"internal/sys/freeport", leaf, ""},
 	{"internal/gitfiles", "it lists files for models, builds and watchers", "model/source model/textfile"},
 	{"internal/testing/golden", leaf, ""},
-	{"internal/i18n", "every program with texts for users imports it", "model/source model/diag"},
+	{"internal/i18n", leaf, ""},
 	{"internal/codec/javaprops", leaf, ""},
 	{"internal/codec/jsoncodec", leaf, ""},
 	{"internal/notify/mail", "it sends messages; the caller knows who asked for them", "github.com/emersion/..."},
@@ -197,7 +213,6 @@ var mayReach = []importRule{
 	{"internal/secretenv", leaf, ""},
 	{"internal/testing/seed", leaf, ""},
 	{"internal/shellword", leaf, ""},
-	{"internal/sorting", leaf, ""},
 	{"runtime/sources", "checks, watchers and the manager share it", language + sourceParts},
 	{"internal/config/sshurl", leaf, ""},
 	{"internal/config/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
@@ -206,7 +221,7 @@ var mayReach = []importRule{
 	{"internal/trust", leaf, ""},
 	{"cmd/roboconf/internal/userconfig", "cmd passes it to the terminal", sourceParts + world + apiTypes + cells + conversion + `
 		simulator/rehearsal
-		catalogue/... course editor/... editor/scaffold runtime/plan/... runtime/plugin/mustache samples tui/...
+		catalogue/... course editor/... editor/scaffold runtime/plan/... runtime/plugin/mustache samples tui/... diagram/...
 		runtime/environment runtime/environment/setup internal/codec/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`},
 	{"internal/testing/wait", leaf, ""},
@@ -264,6 +279,16 @@ var mayReach = []importRule{
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... runtime/bus/reconnect
 		github.com/rabbitmq/amqp091-go`},
+	{"present", "it words the values of the API, for all clients", apiTypes},
+	{"present/locale", "it has the catalogue, and knows no value", "model/source model/diag"},
+	{"runtime/api/planline", leaf, ""},
+	{"runtime/status", "clients import it, so it has values only", values + scripts},
+	{"runtime/manager/automation", pure, values + scripts + "runtime/fsm"},
+	{"runtime/manager/codec", pure, values},
+	{"runtime/manager/rollout", pure, values + scripts + "runtime/fsm"},
+	{"runtime/deployment/release", part, managing + platformTypes},
+	{"runtime/deployment/removal", part, managing + platformTypes},
+	{"runtime/deployment/secrets", part, managing + platformTypes},
 	{"runtime/api", "clients import it, so it has values only, nothing of a server", apiTypes},
 	{"runtime/api/client", "a client imports nothing of the server", apiTypes},
 	{"runtime/api/feed", "it passes events to subscribers; managers publish them", values},
@@ -291,9 +316,9 @@ var mayReach = []importRule{
 	{
 		"runtime/deployment", "it selects the broker and the machines of one host, and connects them for cmd",
 		sourceParts + language + machines + engine + `
-		github.com/emersion/... internal/codec/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
+		github.com/emersion/... internal/codec/javaprops present runtime/... docker docker/aptconfig docker/hostimage samples
 		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
-		editor/watch golang.org/x/sys internal/notify/mail internal/notify/webhook
+		editor/watch golang.org/x/sys internal/notify/...
 		internal/codec/jsonfile internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
 	},
 	{"runtime/deployment/brokers", "it imports no adapter; cmd passes the drivers in", managing + apiTypes},
@@ -312,19 +337,20 @@ var mayReach = []importRule{
 	{"runtime/deployment/backup", "it is a file format", ""},
 	{"cmd/roboconf/internal/agefile", "it encrypts any file", "filippo.io/age"},
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
-	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/..."},
+	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/... "},
 	{"runtime/environment", "it reads a few small files", settings + `
 		model/decl model/image model/load model/packages model/bind internal/codec/javaprops runtime/target`},
 	{"runtime/environment/remote", "it is a client; it knows no server and no platform", language + machines + apiTypes +
 		sourceParts + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
 		runtime/plugin/program
-		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/codec/javaprops internal/notify/mail internal/notify/webhook
+		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/codec/javaprops internal/notify/...
 		internal/secret
 		github.com/emersion/... go.yaml.in/yaml/v4`},
 	{"runtime/environment/setup/...", "the terminal uses it, so cmd passes the handlers in", settings + `
 		runtime/environment/setup
-		model/decl model/image model/load model/packages model/bind internal/codec/javaprops runtime/target runtime/environment
+		model/decl model/image model/load model/packages model/bind internal/codec/javaprops runtime/target
+		runtime/environment
 		runtime/platform/price`},
 	{"runtime/eventloop", "it runs any state machine", values + "runtime/fsm"},
 	{"runtime/explain", pure, scripts + `
@@ -347,7 +373,7 @@ var mayReach = []importRule{
 		model/near model model/source model/diag model/textfile model/syntax model/tint model/properties model/cron
 		model/job github.com/netresearch/go-cron`},
 	{"runtime/managerd", "cmd passes brokers and targets in", sourceParts + language + machines + apiTypes + `
-		internal/codec/javaprops runtime/eventloop runtime/bus internal/notify/mail internal/notify/webhook
+		internal/codec/javaprops runtime/eventloop runtime/bus internal/notify/...
 		runtime/target/userdata runtime/plan/...
 		internal/secret runtime/managerd/store runtime/target runtime/managerd/... runtime/plugin/mustache
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys runtime/api/feed`},
@@ -356,7 +382,7 @@ var mayReach = []importRule{
 		language + sourceParts + "internal/codec/javaprops samples",
 	},
 	{"runtime/managerd/preferences", "it reads a small file for the process of a manager", settings + machines + `
-		model/bind internal/notify/mail internal/notify/webhook
+		model/bind internal/notify/...
 		github.com/emersion/...`},
 	{"runtime/managerd/report", "it creates documents from values", machines + `
 		model model/bind runtime/plugin/mustache`},
@@ -365,13 +391,13 @@ var mayReach = []importRule{
 		values + scripts + "model/bind runtime/fsm runtime/manager go.etcd.io/bbolt golang.org/x/sys",
 	},
 	{"runtime/message", pure, "model model/source runtime/lifecycle internal/codec/jsoncodec"},
-	{"runtime/plan", pure, machines + "model model/bind runtime/plan/search"},
+	{"runtime/plan/...", pure, machines + "model model/bind runtime/plan/search"},
 	{"runtime/plan/search", pure, "model/..."},
 	{"runtime/api/visit", pure, ""},
 	{"runtime/platform", "an interface package imports no adapter", platformTypes},
 	{"runtime/platform/cloud", "cmd passes the clouds in; hosts and containers may stand beside them", platformTypes +
 		engine + `
-		docker/... internal/proxy internal/notify/mail internal/notify/webhook
+		docker/... internal/proxy internal/notify/...
 		runtime/managerd/preferences runtime/platform/... runtime/target/cloud
 		runtime/plugin/mounts
 		runtime/target/ssh runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
@@ -417,13 +443,14 @@ var mayReach = []importRule{
 	{"runtime/target/cluster", "it has what the handlers of clusters share", clouds + "runtime/agentd/pid1"},
 	{"runtime/target/ec2", sdk, clouds + "github.com/aws/..."},
 	{"runtime/target/ssh", "it reaches hosts over SSH, and describes its keys for the editor too", `
-		runtime/target internal/proxy internal/config/targetkeys internal/i18n model/diag model/source golang.org/x/crypto
+		runtime/target internal/proxy internal/config/targetkeys model/diag model/source golang.org/x/crypto
 		golang.org/x/sys`},
 	{"runtime/target/kubernetes/...", "it creates objects in a cluster, and knows no manager", clouds + `
 		runtime/agentd/pid1 runtime/plugin/program
 		runtime/target/cluster runtime/target/kubernetes/... k8s.io/... github.com/coder/websocket go.yaml.in/yaml/v4`},
 	{"runtime/target/kubernetes/kubetest", "it holds the handler against a cluster or a recording", clouds + `
-		runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/... github.com/coder/websocket`},
+		runtime/agentd/pid1 runtime/plugin/program runtime/target/... internal/testing/wait k8s.io/...
+		github.com/coder/websocket`},
 	{"runtime/target/openstack", sdk, clouds + "internal/shellword github.com/gophercloud/... go.yaml.in/yaml/v4"},
 	{"runtime/target/targettest", "it holds any handler against the contract, for tests", `
 		runtime/target internal/testing/wait`},
@@ -441,8 +468,9 @@ var mayReach = []importRule{
 		runtime/deployment/updates github.com/coder/websocket runtime/target/cluster runtime/agentd/pid1
 		runtime/deployment/backup
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
+		runtime/deployment/release runtime/deployment/removal runtime/deployment/secrets
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
-		internal/i18n internal/shellword simulator/trace/recorded internal/sanitize
+		internal/shellword simulator/trace/recorded internal/sanitize
 		simulator/player simulator/rehearsal go.yaml.in/yaml/v4
 		diagram diagram/scene internal/cell github.com/charmbracelet/... github.com/rivo/uniseg
 		github.com/emersion/... github.com/fsnotify/fsnotify go.etcd.io/bbolt golang.org/x/sys`},
@@ -454,7 +482,7 @@ var mayReach = []importRule{
 		internal/codec/javaprops runtime/api/feed runtime/plugin runtime/plugin/mock`},
 	{"simulator/profile", inMemory, world},
 	{"simulator/property", inMemory, world},
-	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan/..."},
+	{"simulator/rehearsal", inMemory, world + apiTypes + "runtime/plan/... "},
 	{"simulator/scenario", inMemory, world},
 	{"simulator/simulatortest", "it compares deployments with simulations, for tests", world + fixtures + "internal/testing/seed"},
 	{"simulator/trace", inMemory, world},
@@ -463,15 +491,15 @@ var mayReach = []importRule{
 	{"simulator/whatif", inMemory, world},
 	{"tui/...", screen, world + cells + apiTypes + sourceParts + conversion + `
 		simulator/rehearsal runtime/api/client runtime/environment runtime/environment/setup internal/codec/javaprops
-		runtime/plan/... editor/... tui/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
+		runtime/plan/... editor/... tui/... diagram/... samples course github.com/fsnotify/fsnotify github.com/sahilm/fuzzy
 		catalogue/... golang.org/x/image golang.org/x/text golang.org/x/sys`},
-	{"diagram/export", "documents do not depend on panes", world + cells + `
+	{"diagram/...", "documents do not depend on panes", world + cells + `
 		diagram diagram/scene internal/cell golang.org/x/image golang.org/x/text`},
 	{"internal/cell", screen, cells},
 	{"tui/lab", "it shows a deployment through the client only; it knows no pane", world + apiTypes + `
 		runtime/api/client runtime/plan/... tui/live internal/sanitize github.com/charmbracelet/x/ansi
 		simulator/trace/recorded`},
-	{"tui/theme", screen, cells + "internal/cell internal/i18n model/source model/diag"},
+	{"tui/theme", screen, cells + "internal/cell model/source model/diag"},
 	{"tui/tuitest", "it sends keys and reads screens, independent of the panes", cells + "internal/cell golang.org/x/image"},
 	{"tui/tuitest/terminal", "it runs whole programs", cells + `
 		github.com/creack/pty golang.org/x/sys golang.org/x/text`},
