@@ -75,6 +75,8 @@ type Changed struct {
 	Failure   *lifecycle.Failure
 	ID        string    // of the Do that caused it, if any
 	Said      time.Time // when the agent reported it, by the clock of its machine; zero for changes that the manager decided
+
+	died bool // its machine has ended by itself
 }
 
 // Reason returns why the instance changed, in words.

@@ -80,7 +80,7 @@ func (m *Manager) react() {
 		case Changed:
 			if a := m.apps[e.App]; a != nil && len(a.auto.Scripts()) > 0 {
 				m.engine(a).Changed(automation.Change{
-					Path: e.Path, From: e.From, To: e.To, Created: e.Created, Failed: e.Failure != nil, Died: e.Cause == machineDied,
+					Path: e.Path, From: e.From, To: e.To, Created: e.Created, Failed: e.Failure != nil, Died: e.died,
 				})
 			}
 		case Alarm:

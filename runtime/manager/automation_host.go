@@ -136,7 +136,21 @@ func (t instanceTree) Is(i int32, fact automation.Fact) bool {
 func (t instanceTree) All(component string) iter.Seq[int32] {
 	return func(yield func(int32) bool) {
 		for i := range t.a.nodes {
-			if n := &t.a.nodes[i]; n.used && (component == "" || n.decl.Component == component) && !yield(int32(i)) {
+			if n := &t.a.nodes[i]; n.used && n.decl.Component == component && !yield(int32(i)) {
+				return
+			}
+		}
+	}
+}
+
+func (t instanceTree) Started(component string) iter.Seq2[int32, automation.Started] {
+	return func(yield func(int32, automation.Started) bool) {
+		for i := range t.a.nodes {
+			n := &t.a.nodes[i]
+			if n.state != lifecycle.DeployedStarted || component != "" && n.decl.Component != component {
+				continue
+			}
+			if !yield(int32(i), automation.Started{Component: n.decl.Component, Since: n.since, Readings: &n.readings}) {
 				return
 			}
 		}

@@ -76,6 +76,3 @@ func (a *app) allOf(component string) (paths []string) {
 	slices.SortFunc(paths, strings.Compare)
 	return paths
 }
-
-// machineDied is the cause of the change to NOT_DEPLOYED of a machine that ended by itself.
-const machineDied = "its machine is dead"

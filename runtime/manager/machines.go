@@ -103,7 +103,7 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 		n.failure = nil // of an earlier attempt
 	case n.state == lifecycle.Undeploying:
 		h.machineID = ""
-		m.release(a, k, "its machine was never created")
+		m.release(a, k, ending{why: "its machine was never created"})
 	default:
 		h.machineID, h.acquired, h.choice = "", false, nil
 		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created", m.failure(lifecycle.CreateMachine, ev.Error))
@@ -184,7 +184,7 @@ func (m *Manager) advance(a *app, k int32) {
 	case h.creating || h.ending: // wait for the event of the target
 	case h.drain != nil:
 	case h.machineID == "":
-		m.release(a, k, "its machine is gone")
+		m.release(a, k, ending{why: "its machine is gone"})
 	default:
 		h.ending = true
 		m.do(TerminateMachine{Machine: a.machine(k)})
@@ -214,7 +214,7 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 	m.dirty, m.corr = true, h.corr
 	h.ending = false
 	if text == "" {
-		m.release(a, k, "its machine was terminated")
+		m.release(a, k, ending{why: "its machine was terminated"})
 		return
 	}
 	for r := k; r >= 0; r = a.machineAbove(a.hosts[r].node) {
@@ -232,8 +232,14 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 	}
 }
 
+// ending is why instances are no longer deployed.
+type ending struct {
+	why  i18n.Text
+	died bool // their machine has ended by itself
+}
+
 // release cleans up after a machine that is gone, with its agent (LC-82, steps 4 to 6).
-func (m *Manager) release(a *app, k int32, why i18n.Text) {
+func (m *Manager) release(a *app, k int32, end ending) {
 	h := &a.hosts[k]
 	if h.creating {
 		m.abandon(a, k)
@@ -252,7 +258,7 @@ func (m *Manager) release(a *app, k int32, why i18n.Text) {
 	h.needsSetup, h.protocol, h.reporting, h.ahead = false, 0, false, false
 	m.setDrain(a, k, nil)
 	a.loseDatabases(a.nodes[h.node].path, false)
-	m.clear(a, a.scope(k), why)
+	m.clear(a, a.scope(k), end)
 	m.dropWaiting(a, k, i18n.Textf("the machine %s is gone", a.nodes[h.node].path))
 	m.finished(a, k, message.Done, "")
 	above := a.machineAbove(h.node)
@@ -271,7 +277,7 @@ func (h *host) markDead(epoch string) {
 }
 
 // clear sets instances to NOT_DEPLOYED, without imports.
-func (m *Manager) clear(a *app, list []int32, why i18n.Text) {
+func (m *Manager) clear(a *app, list []int32, end ending) {
 	for _, i := range list {
 		n := &a.nodes[i]
 		n.imports, n.stateSeq, n.removing = nil, 0, false
@@ -282,7 +288,10 @@ func (m *Manager) clear(a *app, list []int32, why i18n.Text) {
 		}
 		from := n.state
 		n.state, n.since = lifecycle.NotDeployed, m.now
-		m.do(Changed{App: a.name, Path: n.path, From: from, To: n.state, Cause: why, Failure: n.failure, ID: m.corr})
+		m.do(Changed{
+			App: a.name, Path: n.path, From: from, To: n.state, Failure: n.failure, ID: m.corr,
+			Cause: end.why, died: end.died,
+		})
 	}
 	m.touch(a)
 }
@@ -463,7 +472,7 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 	case state == lifecycle.NotDeployed || state == lifecycle.Undeploying:
 	case r == NotRunning && (state == lifecycle.Problem || h.looking):
 		m.dirty = true
-		m.releaseAll(a, k, machineDied)
+		m.releaseAll(a, k, ending{why: "its machine is dead", died: true})
 		return
 	case h.looking && h.model != "":
 		m.send(a, k, &message.InstancesSend{}, "")
@@ -477,9 +486,9 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 }
 
 // releaseAll releases a machine and the machines inside it, the deepest first.
-func (m *Manager) releaseAll(a *app, k int32, why i18n.Text) {
+func (m *Manager) releaseAll(a *app, k int32, end ending) {
 	for inner := a.deepestMachine(k); inner >= 0; inner = a.deepestMachine(k) {
-		m.release(a, inner, why)
+		m.release(a, inner, end)
 	}
-	m.release(a, k, why)
+	m.release(a, k, end)
 }

@@ -192,7 +192,7 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 		if m.settings.since(formatReplays) {
 			m.replay(a, k)
 		} else {
-			m.clear(a, a.scope(k)[1:], "its agent lost its journal")
+			m.clear(a, a.scope(k)[1:], ending{why: "its agent lost its journal"})
 		}
 	}
 	h.replays.moved = false
@@ -317,7 +317,7 @@ func (m *Manager) goodbye(a *app, k int32, reason string) {
 	switch h := &a.hosts[k]; {
 	case a.nodes[h.node].state == lifecycle.Undeploying: // the event of the target follows
 	case reason == message.Released:
-		m.releaseAll(a, k, "its machine was released")
+		m.releaseAll(a, k, ending{why: "its machine was released"})
 	case h.needsSetup: // the result of the set-up decides
 		h.epoch = ""
 	case reason == message.Ended:

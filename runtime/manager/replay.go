@@ -96,7 +96,7 @@ func (m *Manager) replay(a *app, k int32) {
 		n.failure, n.dying, n.readings = nil, n.dying || n.removing, automation.Readings{}
 	}
 	a.loseDatabases(a.nodes[h.node].path, false)
-	m.clear(a, list, "its machine came back with an empty disk")
+	m.clear(a, list, ending{why: "its machine came back with an empty disk"})
 	m.executeRemovals(a, h.node)
 	for _, i := range list {
 		if n := &a.nodes[i]; n.used && wanted[i] != lifecycle.NotDeployed {

@@ -145,7 +145,7 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 	case state == lifecycle.NotDeployed:
 	case m.settings.takeover.Lost || h.model == "":
 		h.creating = false
-		m.release(a, k, why+", without this machine")
+		m.release(a, k, ending{why: why + ", without this machine"})
 	case state == lifecycle.Undeploying: // its target says whether it is gone
 		h.ending = false
 		m.moveMachine(a, h.node, lifecycle.DeployedStarted, why, nil)

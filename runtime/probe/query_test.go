@@ -2,6 +2,7 @@ package probe
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 )
@@ -29,7 +30,7 @@ func TestQuery(t *testing.T) {
 		{func() { c.Stop("/a"); start() }, Reading{Reason: "the check has given no value yet"}},
 	} {
 		step.do()
-		if got := c.Query(c.now, "/a", "errors", 5*second); got != step.want {
+		if got := c.Query(c.now, "/a", "errors", 5*second); fmt.Sprint(got) != fmt.Sprint(step.want) {
 			t.Errorf("step %d: got %+v, want %+v", k, got, step.want)
 		}
 	}

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -23,12 +24,6 @@ var originNames = [...]string{"", "schedule", "user", "rule", "command"}
 
 // String returns the name of an origin.
 func (o Origin) String() string { return originNames[o] }
-
-// RunBy says who runs a command. name is that of the rule, the job, the calling command or the user; it may be "".
-func (o Origin) RunBy(name string) i18n.Text {
-	phrases := [...]i18n.Text{"", "run by schedule", "run by user", "run by rule", "run by command"}
-	return i18n.Join(" ", phrases[o], i18n.Raw(name))
-}
 
 // Outcome is the result of one instruction.
 type Outcome struct {
@@ -64,7 +59,14 @@ type CommandStatus struct {
 
 // RunBy says who runs the command.
 func (c CommandStatus) RunBy() i18n.Text {
-	return Origin(max(slices.Index(originNames[:], c.Origin), 0)).RunBy(c.By)
+	formats := [...]i18n.Text{"", "run by schedule %s", "run by user %s", "run by rule %s", "run by command %s"}
+	switch origin := slices.Index(originNames[:], c.Origin); {
+	case origin > 0 && c.By != "":
+		return i18n.Textf(formats[origin], c.By)
+	case origin == int(FromUser):
+		return "run by user"
+	}
+	return i18n.Textf("run by %s", strings.TrimSpace(c.Origin+" "+c.By))
 }
 
 // CommandRun is what the history keeps of a command that has ended (AU-65).

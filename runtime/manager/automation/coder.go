@@ -118,6 +118,9 @@ func (c coder) sample(s *sample) {
 	for _, t := range []*time.Time{&s.at, &s.said, &s.failing} {
 		c.Time(t)
 	}
+	if c.Reading {
+		s.parse()
+	}
 }
 
 func (c coder) occurrence(o *reaction.Occurrence) {

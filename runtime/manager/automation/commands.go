@@ -17,6 +17,8 @@ import (
 // maxDepth limits how deep commands can execute each other (AU-45).
 const maxDepth = 10
 
+const lineFailed i18n.Text = "line %d: %w"
+
 var errCancelled = i18n.Errorf("[[command]]cancelled")
 
 // run is a command that runs or waits for its turn.
@@ -127,7 +129,7 @@ func (x *Engine) carry(r *run) (done bool, err error) {
 			r.lines = append(r.lines, out)
 		}
 		if err != nil {
-			return true, i18n.Errorf("line %d: %w", o.line, err)
+			return true, i18n.Errorf(lineFailed, o.line, err)
 		}
 	}
 	return true, nil

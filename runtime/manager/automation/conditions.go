@@ -12,7 +12,6 @@ import (
 
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/model/rule"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 	"github.com/roboconf/workbench/runtime/message"
 )
@@ -75,11 +74,12 @@ func (p *scripts) lastingCheck(component, event string) *measure.Check {
 // holding returns for how many checks of an instance an event holds. Agents of earlier releases send no reports, so
 // their events hold until they are not repeated.
 func (x *Engine) holding(i int32, event string, now time.Time) (checks int) {
-	n, files := x.Tree.At(i), x.files()
-	if n.State != lifecycle.DeployedStarted {
-		return 0
-	}
-	check := files.lastingCheck(n.Component, event)
+	n := x.Tree.At(i).probed()
+	return n.holding(x.files().lastingCheck(n.Component, event), x.files(), event, now)
+}
+
+// holding is Engine.holding, given the lastingCheck of the event.
+func (n *Started) holding(check *measure.Check, files *scripts, event string, now time.Time) (checks int) {
 	if check == nil {
 		return 0
 	}
@@ -96,7 +96,7 @@ func (x *Engine) holding(i int32, event string, now time.Time) (checks int) {
 	case reported:
 		return checks
 	case event != check.Event: // the end of a condition
-		return 1 - x.holding(i, check.Event, now)
+		return 1 - n.holding(files.lastingCheck(n.Component, check.Event), files, check.Event, now)
 	case raised && (check.OnChange || !at.Before(n.Since) && now.Sub(at) <= max(time.Minute, 3*check.Every)):
 		return 1
 	}
@@ -188,7 +188,7 @@ func (x *Engine) checkConditions(component string, s sample) {
 // value, otherwise the one that has served longest.
 func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, holds bool) {
 	o = reaction.Occurrence{Event: c.text, At: now}
-	counts := func(n Instance) bool { return x.files().lastingCheck(n.Component, c.Event) != nil }
+	counts := func(n Started) bool { return x.files().lastingCheck(n.Component, c.Event) != nil }
 	if c.Aggregation == rule.All {
 		if x.without(c.Event, now) != "" {
 			return o, false
@@ -201,15 +201,15 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 		}
 		o.Value = strconv.FormatFloat(math.Round(value*1e6)/1e6, 'f', -1, 64)
 		o.Info = fmt.Sprintf("%s %s of %s is %s", c.Aggregation, c.Quantity, c.Component, o.Value)
-		counts = func(n Instance) bool {
+		counts = func(n Started) bool {
 			v, at := n.value(c.Quantity, now)
 			return n.Component == c.Component && !at.IsZero() && (c.Aggregation == rule.Mean || v == value)
 		}
 	}
 	var since time.Time
-	for i := range x.Tree.All("") {
-		if n := x.Tree.At(i); (o.Instance == "" || n.Since.Before(since)) && x.Tree.Is(i, Serving) && counts(n) {
-			o.Instance, since = n.Path, n.Since
+	for i, n := range x.Tree.Started("") {
+		if (o.Instance == "" || n.Since.Before(since)) && x.Tree.Is(i, Serving) && counts(n) {
+			o.Instance, since = x.Tree.At(i).Path, n.Since
 		}
 	}
 	o.Machine = x.machineOf(o.Instance)
@@ -218,10 +218,10 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 
 // without returns a serving instance that checks an event and at which it does not hold; "" if there is none.
 func (x *Engine) without(event string, now time.Time) string {
-	for i := range x.Tree.All("") {
-		if n := x.Tree.At(i); x.Tree.Is(i, Serving) && x.files().lastingCheck(n.Component, event) != nil &&
-			x.holding(i, event, now) == 0 {
-			return n.Path
+	for i, n := range x.Tree.Started("") {
+		check := x.files().lastingCheck(n.Component, event)
+		if check != nil && n.holding(check, x.files(), event, now) == 0 && x.Tree.Is(i, Serving) {
+			return x.Tree.At(i).Path
 		}
 	}
 	return ""
@@ -246,8 +246,8 @@ func (x world) Holding(event string) bool {
 		_, holds := x.evaluate(c, x.Now)
 		return holds
 	}
-	for i := range x.Tree.All("") {
-		if x.holding(i, event, x.Now) > 0 {
+	for _, n := range x.Tree.Started("") {
+		if n.holding(x.files().lastingCheck(n.Component, event), x.files(), event, x.Now) > 0 {
 			return true
 		}
 	}

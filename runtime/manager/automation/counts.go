@@ -108,7 +108,7 @@ func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
 
 // healthBeside counts the instances of a component outside of a subtree that are healthy, and those that should be.
 func (x *Engine) healthBeside(path, component string, now time.Time) (healthy, broken int) {
-	for i := range x.instancesOf(component) {
+	for i := range x.Tree.All(component) {
 		switch n := x.Tree.At(i); {
 		case model.Within(n.Path, path):
 		case x.healthy(i, now):

@@ -18,7 +18,7 @@ type (
 	RuleRan struct {
 		ID, App, Rule, Event, Instance string
 		Observed                       bool
-		Cause                          i18n.Text // Event for users; a sentence for a rule that scales
+		Scaling                        i18n.Text // for a rule that scales: its reason, which Event has in English
 	}
 	// Alarm is an effect: a rule, a job or a probe does not do its work, and a user should look at it. It comes once
 	// for each cause.
@@ -72,7 +72,13 @@ type (
 
 // Words describes the reaction of a rule.
 func (e RuleRan) Words() i18n.Text {
-	cause := e.Cause
+	switch {
+	case e.Scaling != "" && e.Observed:
+		return i18n.Textf("[[scaling]]rule %s would run its commands because of %s; accept it to let it do so", e.Rule, e.Scaling)
+	case e.Scaling != "":
+		return i18n.Textf("[[scaling]]rule %s runs its commands because of %s", e.Rule, e.Scaling)
+	}
+	cause := i18n.Raw(e.Event)
 	if e.Instance != "" {
 		cause = i18n.Textf("[[event]]%s of %s", cause, e.Instance)
 	}
@@ -85,23 +91,29 @@ func (e RuleRan) Words() i18n.Text {
 // Words returns the text of the alarm for users.
 func (e Alarm) Words() i18n.Text { return i18n.Textf("alarm: %s", e.Text) }
 
+// callers has the word for each status.Origin.
+var callers = [...]i18n.Text{"", "[[run by]]schedule", "[[run by]]user", "[[run by]]rule", "[[run by]]command"}
+
 // Words describes how a command ended.
 func (e CommandEnded) Words() i18n.Text {
-	by, skipped := e.Origin.RunBy(e.By), 0
+	by, skipped := i18n.Join(" ", callers[e.Origin], i18n.Raw(e.By)), 0
 	for _, l := range e.Lines {
+		if l.Error != "" && e.Error == i18n.Textf(lineFailed, l.Line, l.Error) { // it was not shortened
+			return i18n.Textf("command %s, run by %s, failed: line %d: %s", e.Command, by, l.Line, l.Error)
+		}
 		if l.Skipped {
 			skipped++
 		}
 	}
 	switch {
 	case e.Skipped:
-		return i18n.Textf("command %s, %s, skipped: %s", e.Command, by, e.Error)
+		return i18n.Textf("command %s, run by %s, skipped: %s", e.Command, by, e.Error)
 	case e.Error != "":
-		return i18n.Textf("command %s, %s, failed: %s", e.Command, by, e.Error)
+		return i18n.Textf("command %s, run by %s, failed: %s", e.Command, by, e.Error)
 	case skipped > 0:
-		return i18n.Textf("command %s, %s, done; %d of %d instructions were skipped", e.Command, by, skipped, len(e.Lines))
+		return i18n.Textf("command %s, run by %s, done; %d of %d instructions were skipped", e.Command, by, skipped, len(e.Lines))
 	}
-	return i18n.Textf("command %s, %s, done", e.Command, by)
+	return i18n.Textf("command %s, run by %s, done", e.Command, by)
 }
 
 // Run returns its entry for the history.

@@ -37,6 +37,16 @@ func (f fleet) Roots() (all []int32) {
 	return all
 }
 
+func (f fleet) Started(string) iter.Seq2[int32, Started] {
+	return func(yield func(int32, Started) bool) {
+		for i, n := range f {
+			if n.State == lifecycle.DeployedStarted && !yield(int32(i), n.probed()) {
+				return
+			}
+		}
+	}
+}
+
 func (f fleet) Machines() iter.Seq2[int32, lifecycle.State] {
 	return func(yield func(int32, lifecycle.State) bool) {
 		for i, n := range f {

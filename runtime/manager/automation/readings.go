@@ -139,8 +139,7 @@ func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 		return list
 	}
 	failing := make([]time.Time, len(list))
-	for i := range x.Tree.All("") {
-		n := x.Tree.At(i)
+	for _, n := range x.Tree.Started("") {
 		for j := range n.Readings.samples {
 			s := &n.Readings.samples[j]
 			if !n.current(s, now) {

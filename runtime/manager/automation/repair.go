@@ -105,7 +105,7 @@ func (x *Engine) sick(i int32, now time.Time) bool {
 		case c.Aggregation == rule.All:
 			return x.holding(i, c.Event, now) > 0
 		}
-		n := x.Tree.At(i)
+		n := x.Tree.At(i).probed()
 		value, at := n.value(c.Quantity, now)
 		return n.Component == c.Component && !at.IsZero() && c.Holds(value)
 	}
@@ -122,7 +122,7 @@ func (x *Engine) sick(i int32, now time.Time) bool {
 
 // Sick leaves out instances on silent machines, of which nothing is known.
 func (x world) Sick(component string) (sick, all int) {
-	for i := range x.instancesOf(component) {
+	for i := range x.Tree.All(component) {
 		n := x.Tree.At(i)
 		if !n.shouldRun() || !x.Tree.Is(i, Reachable) {
 			continue

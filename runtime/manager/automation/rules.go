@@ -1,8 +1,6 @@
 package automation
 
 import (
-	"cmp"
-
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/rule"
 	"github.com/roboconf/workbench/runtime/manager/reaction"
@@ -103,7 +101,7 @@ func (x *Engine) launch(fired []reaction.Firing) {
 		id := x.Host.NextID()
 		x.Host.Emit(RuleRan{
 			ID: id, App: x.App, Rule: f.Rule.Name.Text, Event: last.Event, Instance: last.Instance, Observed: f.Observed,
-			Cause: cmp.Or(f.Resize.Reason, i18n.Raw(last.Event)),
+			Scaling: f.Resize.Reason,
 		})
 		if f.Observed {
 			continue

@@ -23,24 +23,35 @@ type sample struct {
 	at      time.Time // when it arrived
 	said    time.Time // when it was sent, by the clock of its agent
 	failing time.Time // since when the check fails; zero if it does not
+
+	parsed  float64 // see parse
+	numeric bool
 }
 
 // expires returns when the sample says nothing any more: after three missed checks, and a minute at least.
 func (s *sample) expires() time.Time { return s.at.Add(max(time.Minute, 3*s.Every)) }
 
 // number returns the measured value; false if there is none, or if it is a text.
-func (s *sample) number() (float64, bool) {
+func (s *sample) number() (float64, bool) { return s.parsed, s.numeric }
+
+// parse reads the value once, because scans need it often.
+func (s *sample) parse() {
 	n, err := strconv.ParseFloat(s.Value, 64)
-	return n, s.Failure == "" && err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
+	s.parsed, s.numeric = n, s.Failure == "" && err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
 }
 
 // Reported stores the result of a check. A message that comes twice or late is dropped.
 func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 	i, ok := x.Tree.Find(b.Path)
-	if !ok || x.Tree.At(i).Host != x.Tree.At(root).Host || x.Tree.At(i).State != lifecycle.DeployedStarted {
+	if !ok {
+		return
+	}
+	n := x.Tree.At(i)
+	if n.Host != x.Tree.At(root).Host || n.State != lifecycle.DeployedStarted {
 		return
 	}
 	s := sample{ProbeReport: *b, at: x.Now, said: said}
+	s.parse()
 	all := x.samplesOf(i, x.Now)
 	var before sample
 	if k := slices.IndexFunc(all, func(old sample) bool { return old.Check == b.Check }); k >= 0 {
@@ -56,7 +67,7 @@ func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 	}
 	all = append(all, s)
 	slices.SortFunc(all, func(x, y sample) int { return x.Check - y.Check })
-	x.Tree.At(i).Readings.samples = all
+	n.Readings.samples = all
 	x.Host.Mark(Stored)
 	x.sampled(i, before, s)
 	x.track(&s)
@@ -70,7 +81,7 @@ func (x *Engine) sampled(i int32, before, s sample) {
 
 // samplesOf returns a copy of the recent results of the checks of an instance, since its last start.
 func (x *Engine) samplesOf(i int32, now time.Time) (recent []sample) {
-	n := x.Tree.At(i)
+	n := x.Tree.At(i).probed()
 	for k := range n.Readings.samples {
 		if n.current(&n.Readings.samples[k], now) {
 			recent = append(recent, n.Readings.samples[k])
@@ -79,12 +90,12 @@ func (x *Engine) samplesOf(i int32, now time.Time) (recent []sample) {
 	return recent
 }
 
-func (n *Instance) current(s *sample, now time.Time) bool {
-	return n.State == lifecycle.DeployedStarted && !s.at.Before(n.Since) && !now.After(s.expires())
+func (n *Started) current(s *sample, now time.Time) bool {
+	return !s.at.Before(n.Since) && !now.After(s.expires())
 }
 
 // value returns the newest number that the checks of an instance have measured for a quantity, and when.
-func (n *Instance) value(quantity string, now time.Time) (value float64, at time.Time) {
+func (n Started) value(quantity string, now time.Time) (value float64, at time.Time) {
 	for k := range n.Readings.samples {
 		if s := &n.Readings.samples[k]; s.Quantity == quantity && n.current(s, now) && s.at.After(at) {
 			if v, ok := s.number(); ok {
@@ -103,8 +114,8 @@ type aggregate struct {
 }
 
 func (x *Engine) aggregate(component, quantity string, now time.Time) (g aggregate) {
-	for i := range x.instancesOf(component) {
-		if n := x.Tree.At(i); x.Tree.Is(i, Serving) {
+	for i, n := range x.Tree.Started(component) {
+		if x.Tree.Is(i, Serving) {
 			g.add(n.value(quantity, now))
 		}
 	}

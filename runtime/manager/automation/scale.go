@@ -97,7 +97,7 @@ func (x world) health(i int32) reaction.Progress {
 	if x.Tree.Is(i, Serving) {
 		return reaction.Progress{Since: n.Since}
 	}
-	p := reaction.Progress{Health: reaction.Stopped, Since: n.Since, Reason: i18n.Textf("%s is %s", n.Path, n.State)}
+	p := reaction.Progress{Health: reaction.Stopped, Since: n.Since, Reason: i18n.Textf("[[state]]%s is %s", n.Path, n.State)}
 	if n.Failure != nil {
 		p.Reason = i18n.Textf("%s: %s", n.Path, n.Failure)
 		if output := n.Failure.Output(); output != "" {
@@ -161,11 +161,11 @@ func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
 			if d.Component == component {
 				m.Size++
 			}
-			if x.Tree.Is(i, Serving) && x.sick(i, x.Now) {
+			if x.sick(i, x.Now) && x.Tree.Is(i, Serving) {
 				m.Sick++
 			}
 			if own = own || d.Component == source; d.Component == source && m.Health == reaction.Serving {
-				v, at := d.value(quantity, x.Now)
+				v, at := d.probed().value(quantity, x.Now)
 				values.add(v, at)
 				m.Value += v
 			}

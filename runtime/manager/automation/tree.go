@@ -20,8 +20,10 @@ type Tree interface {
 	Below(i int32) []int32
 	// Software returns the outermost software on a machine that is deployed or requested.
 	Software(i int32) []int32
-	// All yields the instances of a component, or with "" of all, by number.
+	// All yields the instances of a component, by number.
 	All(component string) iter.Seq[int32]
+	// Started yields the started instances of a component, or with "" of all, by number.
+	Started(component string) iter.Seq2[int32, Started]
 	Machines() iter.Seq2[int32, lifecycle.State]
 	// Count counts the instances of a component in some subtrees, without those that are being removed.
 	Count(component string, tops ...int32) int
@@ -44,6 +46,21 @@ type Instance struct {
 	Since           time.Time
 	Failure         *lifecycle.Failure
 	Readings        *Readings
+}
+
+// Started is what probes need of a started instance. It is small, because each report can cause a scan.
+type Started struct {
+	Component string
+	Since     time.Time
+	Readings  *Readings
+}
+
+// probed returns no readings and no component for an instance that is not started.
+func (n Instance) probed() Started {
+	if n.State != lifecycle.DeployedStarted {
+		return Started{Readings: &Readings{}}
+	}
+	return Started{n.Component, n.Since, n.Readings}
 }
 
 // Fact is a property of an instance that is computed on demand.
@@ -92,17 +109,9 @@ func (x *Engine) subtree(path string) []int32 {
 	return all
 }
 
-// instancesOf yields the instances of exactly this component; none for "".
-func (x *Engine) instancesOf(component string) iter.Seq[int32] {
-	if component == "" {
-		return slices.Values([]int32{})
-	}
-	return x.Tree.All(component)
-}
-
 // allOf returns the paths of the instances of exactly this component, sorted.
 func (x *Engine) allOf(component string) (paths []string) {
-	for i := range x.instancesOf(component) {
+	for i := range x.Tree.All(component) {
 		paths = append(paths, x.Tree.At(i).Path)
 	}
 	slices.Sort(paths)
