@@ -3,7 +3,6 @@ package status
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -24,6 +23,12 @@ var originNames = [...]string{"", "schedule", "user", "rule", "command"}
 
 // String returns the name of an origin.
 func (o Origin) String() string { return originNames[o] }
+
+// Caller returns the origin with the name of the rule, the job, the calling command or the user, which may be "".
+func (o Origin) Caller(name string) i18n.Text {
+	words := [...]i18n.Text{"", "[[run by]]schedule", "[[run by]]user", "[[run by]]rule", "[[run by]]command"}
+	return i18n.Join(" ", words[o], i18n.Raw(name))
+}
 
 // Outcome is the result of one instruction.
 type Outcome struct {
@@ -57,17 +62,13 @@ type CommandStatus struct {
 	Line    string    `json:"line,omitempty"`   // the instruction that it executes
 }
 
-// RunBy says who runs the command.
-func (c CommandStatus) RunBy() i18n.Text {
-	formats := [...]i18n.Text{"", "run by schedule %s", "run by user %s", "run by rule %s", "run by command %s"}
-	switch origin := slices.Index(originNames[:], c.Origin); {
-	case origin > 0 && c.By != "":
-		return i18n.Textf(formats[origin], c.By)
-	case origin == int(FromUser):
-		return "run by user"
-	}
-	return i18n.Textf("run by %s", strings.TrimSpace(c.Origin+" "+c.By))
+// Caller is Origin.Caller for the command.
+func (c CommandStatus) Caller() i18n.Text {
+	return Origin(max(slices.Index(originNames[:], c.Origin), 0)).Caller(c.By)
 }
+
+// RunBy says who runs the command.
+func (c CommandStatus) RunBy() i18n.Text { return i18n.Textf("run by %s", c.Caller()) }
 
 // CommandRun is what the history keeps of a command that has ended (AU-65).
 type CommandRun struct {

@@ -91,12 +91,9 @@ func (e RuleRan) Words() i18n.Text {
 // Words returns the text of the alarm for users.
 func (e Alarm) Words() i18n.Text { return i18n.Textf("alarm: %s", e.Text) }
 
-// callers has the word for each status.Origin.
-var callers = [...]i18n.Text{"", "[[run by]]schedule", "[[run by]]user", "[[run by]]rule", "[[run by]]command"}
-
 // Words describes how a command ended.
 func (e CommandEnded) Words() i18n.Text {
-	by, skipped := i18n.Join(" ", callers[e.Origin], i18n.Raw(e.By)), 0
+	by, skipped := e.Origin.Caller(e.By), 0
 	for _, l := range e.Lines {
 		if l.Error != "" && e.Error == i18n.Textf(lineFailed, l.Line, l.Error) { // it was not shortened
 			return i18n.Textf("command %s, run by %s, failed: line %d: %s", e.Command, by, l.Line, l.Error)

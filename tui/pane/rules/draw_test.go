@@ -27,8 +27,8 @@ func troubled() *live.View {
 	}
 	return &live.View{Epoch: simulator.Epoch, Time: now, Now: 20 * time.Minute, Automation: manager.Automation{
 		AlarmTexts: []i18n.Text{
-			i18n.Textf("command %s, %s, failed: %s", "backup", manager.CommandStatus{Origin: "schedule", By: "night"}.RunBy(),
-				i18n.Textf("line %d: %s", 2, "the disk is full")),
+			i18n.Textf("command %s, run by %s, failed: line %d: %s", "backup", manager.FromSchedule.Caller("night"),
+				2, "the disk is full"),
 			i18n.Textf("the probe %s of %s keeps failing at %s: %s", "sick", "Tomcat",
 				i18n.Textf("%d instances, such as %s", 2, "/app1/tomcat"), "\x1b[2Jtimeout"),
 		},

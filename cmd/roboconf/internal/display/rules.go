@@ -54,7 +54,7 @@ func Rules(s cli.Streams, of appdir.Selector, a manager.Automation, running bool
 		if !running {
 			text = "waits for the manager"
 		}
-		s.Print("%s, by %s, %s", r.Command, r.RunBy(), text)
+		s.Print("%s, by %s, %s", r.Command, r.Caller(), text)
 	}
 	return err
 }
