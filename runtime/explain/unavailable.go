@@ -45,7 +45,7 @@ func NotForRollout(r manager.RolloutStatus, op manager.Op) i18n.Text {
 	case op == manager.PromoteRollout{} && r.Stage == "":
 		return "the rollout is not at a gate"
 	case op == manager.AbortRollout{} && r.NoReturn != "":
-		return i18n.Textf("past the point of no return: %s", r.NoReturn)
+		return i18n.Textf("past the point of no return: %s", r.NoReturnText)
 	case op == manager.AbortRollout{} && r.Returning:
 		return "this is the way back"
 	}

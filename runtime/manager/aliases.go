@@ -1,6 +1,7 @@
 package manager
 
 import (
+	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/status"
 )
@@ -83,7 +84,6 @@ type (
 	CommandRun    = status.CommandRun
 	CommandStatus = status.CommandStatus
 	Ending        = status.Ending
-	Import        = status.Import
 	JobStatus     = status.JobStatus
 	Numbers       = status.Numbers
 	Origin        = status.Origin
@@ -119,3 +119,6 @@ const (
 	RolloutRunning   = status.RolloutRunning
 	RolloutStalled   = status.RolloutStalled
 )
+
+// Import is an import that an instance holds.
+type Import = message.Import

@@ -18,7 +18,7 @@ type Status struct {
 	Machine   bool               `json:"machine,omitempty"`
 	State     lifecycle.State    `json:"state"`
 	Since     time.Time          `json:"since,omitzero"`
-	Imports   []Import           `json:"imports,omitempty"` // by prefix, then in order of arrival
+	Imports   []message.Import   `json:"imports,omitempty"` // by prefix, then in order of arrival
 	Failure   *lifecycle.Failure `json:"failure,omitempty"`
 	Address   string             `json:"address,omitempty"` // machines
 	MachineID string             `json:"machineId,omitempty"`
@@ -68,9 +68,6 @@ type Status struct {
 func (s Status) UpdateFailed() bool {
 	return s.State == lifecycle.DeployedStarted && s.Failure != nil && s.Failure.Operation == lifecycle.Update.String()
 }
-
-// Import is an import that an instance holds.
-type Import = message.Import
 
 // Unreachable says that the agent of a machine sends no heartbeats. The software on the machine may still run.
 type Unreachable struct {

@@ -132,14 +132,14 @@ func exports(packages []*types.Package) []string {
 	return l.lines
 }
 
-// aliases lists the aliases that a package has for used types.
+// aliases lists the aliases that a package has for listed types.
 func (l *listing) aliases(p *types.Package) {
 	for _, name := range p.Scope().Names() {
 		o, is := p.Scope().Lookup(name).(*types.TypeName)
 		if !is || !o.Exported() || !o.IsAlias() {
 			continue
 		}
-		if named, is := types.Unalias(o.Type()).(*types.Named); is && l.used[named.Obj()] {
+		if named, is := types.Unalias(o.Type()).(*types.Named); is && (l.used[named.Obj()] || l.whole[named.Obj().Pkg()]) {
 			l.typeName(o)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	spec "github.com/roboconf/workbench/model/rollout"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/runtime/status"
@@ -103,9 +104,9 @@ func (r *Run) QueryAnswered(query *message.ProbeQuery, b *message.RequestResult)
 	case message.Done:
 		o.passed++
 	case message.Failed:
-		r.Raised(query.Path, i18n.Textf("%s raised %s: %s", query.Path, query.Event, i18n.Pending(b.Reason)))
+		r.Raised(query.Path, i18n.Textf("%s raised %s: %s", query.Path, query.Event, b.Words()))
 	default:
-		o.failure.text = cmp.Or(o.failure.text, i18n.Textf("%s: %s", query.Path, i18n.Pending(b.Reason)))
+		o.failure.text = cmp.Or(o.failure.text, i18n.Textf("%s: %s", query.Path, b.Words()))
 	}
 }
 
@@ -132,7 +133,7 @@ func (r *Run) failsGate(o *openStep) bool {
 	}
 	for _, path := range o.instances() {
 		n, i, _ := r.lookup(path)
-		if n.Failure == nil || n.started() || wasInterrupted(n.Failure) {
+		if n.Failure == nil || n.started() || n.Failure.Kind == lifecycle.Interrupted {
 			continue
 		}
 		for _, step := range r.steps[r.next:] {

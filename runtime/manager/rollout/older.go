@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
@@ -15,8 +14,6 @@ import (
 func olderFailure(text i18n.Text) requestFailure {
 	return requestFailure{text, strings.HasPrefix(text.String(), "interrupted")}
 }
-
-func wasInterrupted(f *lifecycle.Failure) bool { return strings.HasPrefix(f.Message, "interrupted") }
 
 // askByDryRuns asks the exporters of a step, then their importers, unless there is a barrier.
 func (r *Run) askByDryRuns(o *openStep, top int32) progress {

@@ -270,7 +270,7 @@ func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
 // resultOfStop fails for an instance that is started again after a failed stop, because the former program may be the
 // one that runs.
 func resultOfStop(n Instance) progress {
-	if !n.started() || !failedAt(n.Failure, lifecycle.Stop) || wasInterrupted(n.Failure) {
+	if !n.started() || !failedAt(n.Failure, lifecycle.Stop) || n.Failure.Kind == lifecycle.Interrupted {
 		return progress{}
 	}
 	return failureOf(n)
@@ -292,7 +292,7 @@ func (r *Run) progressOfInstance(i int32, serves bool) progress {
 	case f.Retried():
 		return r.waitsFor(i, "%s failed, and is tried again")
 	case f != nil && (!n.State.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed):
-		return failureOf(n).interruptedIf(wasInterrupted(f))
+		return failureOf(n).interruptedIf(f.Kind == lifecycle.Interrupted)
 	case !n.State.Waits() || !serves && (!r.hasBarrier() || !r.aboutToStart(i)):
 		return progress{}
 	}

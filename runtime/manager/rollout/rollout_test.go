@@ -55,7 +55,7 @@ func TestInterruptedStepIsRepeatedThreeTimes(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	f.begin(operation.Rollout{}, restartA)
 	for range mostTries + 1 {
-		f.end(0, &lifecycle.Failure{Operation: "start", Message: "interrupted"})
+		f.end(0, &lifecycle.Failure{Operation: "start", Kind: lifecycle.Interrupted})
 		f.run.Advance()
 	}
 	f.expect(status.RolloutPaused, status.CauseFailure, "/a", "/a", "/a", "/a")
@@ -157,7 +157,9 @@ func TestStoreKeepsDecisions(t *testing.T) {
 		f.run.Online = false
 		f.begin(operation.Rollout{}, restartA)
 		f.run.Stall()
-		f.run.NoteResult("id", &message.RequestResult{Path: "/a", Outcome: message.Failed, Reason: "interrupted: it ended"})
+		f.run.NoteResult("id", &message.RequestResult{
+			Path: "/a", Outcome: message.Failed, Reason: "interrupted: it ended", Interrupted: true,
+		})
 		f.reload(format)
 		if f.run.Advance(); f.run.Running() {
 			t.Errorf("format %d: the same reason has ended the stall", format)

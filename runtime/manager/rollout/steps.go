@@ -61,7 +61,7 @@ func (s *State) NoteResult(corr string, b *message.RequestResult) {
 	}
 	for k := range s.open {
 		if o := &s.open[k]; o.failure.text == "" && o.path != "" && model.Within(b.Path, o.path) {
-			o.failure = olderFailure(i18n.Pending(b.Reason))
+			o.failure = requestFailure{b.Words(), b.Interrupted}
 		}
 	}
 }
@@ -73,7 +73,7 @@ func (s *State) FetchAnswered(b *message.RequestResult, path string) {
 	}
 	for k := range s.open {
 		if o := &s.open[k]; o.hasCheck(b.Request) {
-			o.failure.text = i18n.Textf("%s did not get its new files: %s", path, i18n.Pending(b.Reason))
+			o.failure.text = i18n.Textf("%s did not get its new files: %s", path, b.Words())
 		}
 	}
 }
