@@ -60,7 +60,7 @@ func (g *Gateway) restore(ctx context.Context, q api.RestoreRequest, send func(a
 	}
 	progress := func(text i18n.Text) { _ = send(api.Report{Text: text}) } // the manager is started also without the client
 	for _, note := range notes {
-		progress(i18n.Pending(note))
+		progress(note)
 	}
 	began := time.Now().Truncate(time.Second)
 	if _, err := g.start(context.WithoutCancel(ctx), g.launchFor(f), progress); err != nil {
@@ -92,7 +92,7 @@ func reportTakeover(ctx context.Context, c *client.Client, began time.Time, prog
 	}
 	return client.Stream(ctx, c, api.GetHistory, api.HistoryQuery{}, func(r api.Record) error {
 		if r.Kind == managerd.TakeoverRecord && !r.At.Before(began) {
-			progress(i18n.Pending(r.Text))
+			progress(r.Text)
 		}
 		return nil
 	})

@@ -57,7 +57,8 @@ func TestUpgradeAllowsAllButTheLossOfData(t *testing.T) {
 				digest := `POST /v1/apply {"started": true, "digest": "` + p.Digest + `"`
 				for _, request := range []string{upgradeAndWait, digest + `, "upgrade": true}`} {
 					e := d.refused(http.StatusPreconditionFailed, "loses_data", request, confirming(protected))
-					if e.Args["digest"].String() != p.Digest || !strings.HasPrefix(e.Args["losses"].String(), lost[0]) || d.states() != before {
+					if e.Args["digest"].String() != p.Digest || !strings.HasPrefix(e.Args["losses"].String(), lost[0]) ||
+						d.states() != before {
 						t.Errorf("%s: %v, then %s", request, e.Args, d.states())
 					}
 				}

@@ -221,7 +221,7 @@ type needs struct {
 func (d demands) Estimate(context.Context, string, *template.Template, func(string) bool) (platform.Estimate, error) {
 	d.plans.Add(1)
 	var e platform.Estimate
-	e.Reach.Blockers = i18n.PendingAll(d.blockers)
+	e.Reach.Blockers = i18n.RawAll(d.blockers)
 	return e, nil
 }
 

@@ -360,7 +360,7 @@ func (s *Running) RequestDown(ctx context.Context, progress removal.Progress) er
 	s.closing.Do(func() { close(s.ends) })
 	err := sub.Follow(ctx, func(e feed.Event) error {
 		if e.What == feed.Progress {
-			progress(api.Report{Text: i18n.Pending(e.Text), Unclean: e.Unclean})
+			progress(api.Report{Text: e.Text, Unclean: e.Unclean})
 		}
 		return nil
 	})

@@ -97,7 +97,7 @@ func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) i18n.
 
 // endedNotes says that machines may be gone, if their time ended while no manager saw it.
 func (f Record) endedNotes(app managerd.App, now time.Time) []i18n.Text {
-	const text = "the machines expired at %s; those that are off are started, those that are gone get a second plan"
+	const text i18n.Text = "the machines expired at %s; those that are off are started, those that are gone get a second plan"
 	if ends := f.expiries(); len(ends) > 0 && len(app.SilentMachines()) > 0 && f.isOver(now) {
 		return []i18n.Text{i18n.Textf(text, ends[len(ends)-1].Local().Format("2006-01-02 15:04"))}
 	}

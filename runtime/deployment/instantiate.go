@@ -171,7 +171,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		if err != nil {
 			return err
 		}
-		c.Expenses, c.Blockers = e.Expenses, append(c.Blockers, i18n.PendingAll(e.Reach.Blockers)...)
+		c.Expenses, c.Blockers = e.Expenses, append(c.Blockers, e.Reach.Blockers...)
 	}
 	return cmp.Or(c.refuse(), s.checkTrust(c), s.secrets().Check(secrets.Needed(s.provider, t, stored)))
 }

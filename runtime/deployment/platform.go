@@ -39,9 +39,7 @@ func (f Record) ForPlatform() platform.Deployment {
 // openProvider returns what makes the machines of the deployment. The caller closes it. progress may be nil.
 func (f Record) openProvider(progress func(i18n.Text)) platform.Provider {
 	d := f.ForPlatform()
-	if progress != nil {
-		d.Progress = func(text i18n.Text) { progress(i18n.Pending(text)) }
-	}
+	d.Progress = progress
 	return f.Platform().Open(d)
 }
 
@@ -314,7 +312,7 @@ func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Pla
 		q := platform.Inspection{Source: f.Source, Properties: provider.Properties(m, nil), Unadmitted: f.unadmitted}
 		q.Template, q.Element = c.named, element
 		notes, blockers := inspector.Inspect(ctx, q)
-		c.addRemarks(planline.Notes(i18n.PendingAll(notes)), i18n.PendingAll(blockers))
+		c.addRemarks(planline.Notes(notes), blockers)
 	}
 }
 

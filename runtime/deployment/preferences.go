@@ -30,7 +30,7 @@ func preferenceUses(dir string) (list []trust.Use) {
 		}
 		if k, _ := targetkeys.Known(targetkeys.Preferences, key); k.Type == targetkeys.URL && value != "" {
 			line = fmt.Sprintf("%s = sha256:%x", key, sha256.Sum256([]byte(value))) // plans show the line
-			list = append(list, trust.Use{What: i18n.Pending(webhookUse(value)), Line: line, Where: preferences.File})
+			list = append(list, trust.Use{What: webhookUse(value), Line: line, Where: preferences.File})
 		}
 		for _, r := range secret.References(value) {
 			list = append(list, trust.Use{What: platform.DescribeUse(r), Line: line, Where: preferences.File})
@@ -41,9 +41,9 @@ func preferenceUses(dir string) (list []trust.Use) {
 }
 
 // webhookUse describes a webhook by its host, because the rest of its URL is a credential.
-func webhookUse(value string) string {
+func webhookUse(value string) i18n.Text {
 	if u, err := url.Parse(value); err == nil && u.Host != "" {
-		return "post messages to " + u.Host
+		return i18n.Textf("post messages to %s", u.Host)
 	}
 	return "post messages to a webhook"
 }

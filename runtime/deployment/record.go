@@ -357,20 +357,18 @@ func notFound(what, at string, all []Record) error {
 			places = append(places, i18n.Textf("in %s (add --at %s)", f.Environment, shellword.Join(f.Environment)))
 		}
 	}
-	advice := i18n.Textf("; there are those of %s", sourceList(all))
+	err := i18n.Errorf("find %q: %w", In(what, at), api.ErrNoDeployment)
 	switch {
 	case len(places) > 0:
-		advice = i18n.Textf("; it runs %s", i18n.Join(" and ", places...))
+		return i18n.Errorf("%w; it runs %s", err, i18n.Join(" and ", places...))
 	case at != "":
-		advice = i18n.Textf("; roboconf push --to %s %s deploys it", shellword.Join(at), shellword.File(what))
-		advice = i18n.Join("", expiryHint(source, at), loginHint(source, at), advice)
+		return i18n.Errorf("%w%s%s; roboconf push --to %s %s deploys it",
+			err, expiryHint(source, at), loginHint(source, at), shellword.Join(at), shellword.File(what))
 	case len(all) == 0:
-		advice = ": nothing is deployed on this host; roboconf up DIR does that"
+		return i18n.Errorf("%w: nothing is deployed on this host; roboconf up DIR does that%s",
+			err, environment.ElsewhereHint(source))
 	}
-	if at == "" && len(places) == 0 {
-		advice = i18n.Join("", advice, i18n.Pending(environment.ElsewhereHint(source)))
-	}
-	return i18n.Errorf("find %q: %w%s", In(what, at), api.ErrNoDeployment, advice)
+	return i18n.Errorf("%w; there are those of %s%s", err, sourceList(all), environment.ElsewhereHint(source))
 }
 
 func sourceList(list []Record) string {

@@ -60,7 +60,7 @@ func (f *Record) replacements(
 				spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
 				stateless = len(writtenBy(ctx, where, spec).files) == 0
 			}
-			all[st.Path] = plan.Replacement{Reason: i18n.Pending(reason), Stateless: stateless}
+			all[st.Path] = plan.Replacement{Reason: reason, Stateless: stateless}
 		}
 	}
 	return all, nil

@@ -151,7 +151,7 @@ func (oneMachine) Estimate(
 	_ context.Context, _ string, t *template.Template, _ func(string) bool,
 ) (e platform.Estimate, _ error) {
 	if len(slices.Collect(platform.Machines(t.App))) > 1 {
-		e.Expenses = &api.Expenses{Refused: i18n.PendingAll([]string{"over the budget"})}
+		e.Expenses = &api.Expenses{Refused: []i18n.Text{"over the budget"}}
 	}
 	return e, nil
 }

@@ -33,7 +33,7 @@ func checkManager(c *call) error {
 	if err = cmp.Or(err, c.checkBroker()); err != nil {
 		return err
 	}
-	c.manager().Feed().Publish(feed.Event{What: feed.Said, Op: echoOperation, Text: i18n.Pending(text)})
+	c.manager().Feed().Publish(feed.Event{What: feed.Said, Op: echoOperation, Text: i18n.Raw(text)})
 	return replyText(c, "the manager is connected to its broker; the echo comes as a notification")
 }
 

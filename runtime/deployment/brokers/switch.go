@@ -187,7 +187,7 @@ func (s *Set) forward(progress func(i18n.Text), do func() error) error {
 		defer close(done)
 		for e := range sub.Events {
 			if e.What == feed.Said && e.Path == "" && e.Machine == "" {
-				progress(i18n.Pending(e.Text))
+				progress(e.Text)
 			}
 		}
 	}()

@@ -64,7 +64,7 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 	here := r.Open(progress)
 	defer here.Close()
 	if sweeper, is := here.(platform.Sweeper); is && application == "" {
-		if err := sweeper.RemoveDamaged(ctx, func(text i18n.Text) { progress(i18n.Pending(text)) }); err != nil {
+		if err := sweeper.RemoveDamaged(ctx, progress); err != nil {
 			return err
 		}
 	}

@@ -56,12 +56,7 @@ func (rabbitContainer) Start(ctx context.Context, s brokers.Spec) (*brokers.Proc
 		at = netip.AddrPortFrom(s.Here, 0) // any port
 	}
 	server, err := engine.RunRabbit(ctx, docker.RabbitOptions{
-		Deployment: s.Domain, User: s.Manager.Name, Password: s.Manager.Password, Bind: at,
-		Progress: func(text i18n.Text) {
-			if s.Progress != nil {
-				s.Progress(i18n.Pending(text))
-			}
-		},
+		Deployment: s.Domain, User: s.Manager.Name, Password: s.Manager.Password, Bind: at, Progress: s.Progress,
 	})
 	if err != nil {
 		_ = engine.Close() // the first error matters

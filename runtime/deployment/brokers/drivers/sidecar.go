@@ -38,12 +38,7 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 	}
 	program := slices.Concat(d.command, sidecar.ServeArgs(docker.SidecarDir))
 	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{
-		Deployment: s.Domain, Program: program,
-		Progress: func(text i18n.Text) {
-			if s.Progress != nil {
-				s.Progress(i18n.Pending(text))
-			}
-		},
+		Deployment: s.Domain, Program: program, Progress: s.Progress,
 	})
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())
