@@ -16,7 +16,7 @@ import (
 
 // Table returns the table of operations. Its values are operations of the manager.
 var Table = sync.OnceValue(func() *phrase.Table {
-	return phrase.New(Kinds, slices.Concat(forms(), formsOfRollouts(), formsOfRules())...)
+	return phrase.New(Kinds, slices.Concat(forms(), formsOfAgents(), formsOfRollouts(), formsOfRules())...)
 })
 
 func forms() []phrase.Form {
@@ -77,7 +77,11 @@ func forms() []phrase.Form {
 		{Text: "hint {Target:word} to template {Template}", Value: Hint{}, Does: "offer a target to the applications of a template first"},
 		{Text: "unhint {Target:word} to {App}", Value: Hint{Off: true}, Does: "end such an offer"},
 		{Text: "unhint {Target:word} to template {Template}", Value: Hint{Off: true}, Does: "the same for a template"},
+	}
+}
 
+func formsOfAgents() []phrase.Form {
+	return []phrase.Form{
 		{Text: "recheck machines [of {Handler:word}]", Value: Recheck{}, Does: "ask the targets again whether the machines run"},
 		{Text: "ping [{Path}]", Value: Ping{}, Does: "ask an agent, or all agents, to answer"},
 		{Text: "ping with text", Value: Ping{}, WriteOnly: true},

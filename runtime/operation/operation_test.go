@@ -107,7 +107,7 @@ func TestEveryOperationIsInTheTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	known := map[string]bool{}
-	for _, f := range slices.Concat(forms(), formsOfRollouts(), formsOfRules()) {
+	for _, f := range slices.Concat(forms(), formsOfAgents(), formsOfRollouts(), formsOfRules()) {
 		known[reflect.TypeOf(f.Value).Name()] = true
 	}
 	found := 0
