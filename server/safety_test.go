@@ -226,7 +226,7 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 		d, later := prepare(t, ordinary), trust.Use{What: "read the variable HOME", Line: "home = ${env:HOME}", Where: "/vm"}
 		d.uses = []trust.Use{hostUse}
 		p := d.serve().plan()
-		if !slices.Equal(p.Untrusted, d.uses) {
+		if trusting(p.Untrusted...) != trusting(d.uses...) {
 			t.Errorf("the untrusted uses are %v", p.Untrusted)
 		}
 		for _, request := range []string{applyAndWait, `POST /v1/apply {"digest": "` + p.Digest + `"}`, trusting(later)} {
@@ -239,7 +239,7 @@ func TestUsesOfTheHostNeedTrust(t *testing.T) {
 		}
 		d.ok(trusting(hostUse, later))
 		d.uses = []trust.Use{hostUse, later}
-		if p := d.plan(); !slices.Equal(p.Untrusted, []trust.Use{later}) || d.states() != allStarted {
+		if p := d.plan(); trusting(p.Untrusted...) != trusting(later) || d.states() != allStarted {
 			t.Errorf("only a use of the plan can be allowed, but the untrusted ones are %v: %s", p.Untrusted, d.states())
 		}
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -53,7 +54,7 @@ func TestPlanNamesVolumes(t *testing.T) {
 		"not used for /db: the volume shop-db of 2026-03-02 08:30 (v2), made for /db of shop in production",
 		"not used for /db: the volume shop-old of 2026-03-03 08:30 (v3), made for /old of shop in staging",
 		"not used for /db: the volume in-an-engine of 2026-03-07 08:30, made for /db of shop in old",
-	}, describeVolumes([]machineVolumes{m}, func(path string) bool { return path != "/old" })); diff != "" {
+	}, i18n.Strings(describeVolumes([]machineVolumes{m}, func(path string) bool { return path != "/old" }))); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
+var properties = map[string]string{"fake.image": "debian"}
+
 // fakePlatform notes what is removed. The step that it is told fails.
 type fakePlatform struct {
 	platform.Provider
@@ -44,9 +46,9 @@ func (*fakePlatform) Volumes(context.Context, string) ([]api.Volume, error) {
 }
 
 func (p *fakePlatform) machines(ctx context.Context) (list []platform.Machine) {
-	all, _ := p.infra.List(ctx, nil, "lab")
+	all, _ := p.infra.List(ctx, properties, "lab")
 	for _, m := range all {
-		list = append(list, platform.Machine{Machine: m})
+		list = append(list, platform.Machine{Machine: m, Properties: properties})
 	}
 	return list
 }
@@ -55,7 +57,7 @@ func (p *fakePlatform) machines(ctx context.Context) (list []platform.Machine) {
 func (p *fakePlatform) remains(t *testing.T) Remains {
 	p.infra = fake.New(fake.Script{}).Handler()
 	for _, app := range []string{"shop", "blog"} {
-		spec := target.Spec{Key: target.Key{Domain: "lab", App: app, Scope: "/vm", Gen: 1}}
+		spec := target.Spec{Key: target.Key{Domain: "lab", App: app, Scope: "/vm", Gen: 1}, Properties: properties}
 		if _, err := p.infra.Create(t.Context(), spec); err != nil {
 			t.Fatal(err)
 		}
