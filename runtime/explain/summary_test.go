@@ -21,10 +21,11 @@ func TestPresent(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	long := now.Add(-40 * time.Second)
 	cause := lifecycle.Cause{Output: "KeyError: 'port'", File: "files/app.py", Line: 7}
-	failed := &lifecycle.Failure{Operation: "start", Message: "exit code 2", Tries: 5, Most: 5, Cause: cause}
-	crashed := &lifecycle.Failure{
-		Operation: lifecycle.Crashed, Message: "exit 1", Tries: 3, Next: now.Add(4 * time.Second), Cause: cause,
-	}
+	failed := lifecycle.Failure{Operation: "start", Tries: 5, Most: 5, Cause: cause}.Because(i18n.Textf("exit code %d", 2))
+	undeployed := lifecycle.Failure{Operation: "deploy"}.Because(i18n.Textf("exit code %d", 1))
+	crashed := lifecycle.Failure{
+		Operation: lifecycle.Crashed, Tries: 3, Next: now.Add(4 * time.Second), Cause: cause,
+	}.Because(i18n.Textf("exit %d", 1))
 	db := manager.Import{Prefix: "Db", Path: "/vm/db"}
 	both := []manager.Import{{Prefix: "Cache", Path: "/vm/cache"}, db}
 	type status = manager.Status
@@ -38,7 +39,7 @@ func TestPresent(t *testing.T) {
 		app, db status
 	}{
 		{"start failed", status{State: unresolved, Imports: both, Failure: failed}, up},
-		{"deploy failed", status{Imports: both, Failure: &lifecycle.Failure{Operation: "deploy", Message: "exit code 1"}}, up},
+		{"deploy failed", status{Imports: both, Failure: undeployed}, up},
 		{"crashed", status{State: unresolved, Service: true, Crashes: 3, Imports: both, Failure: crashed}, up},
 		{"the try after a crash", status{State: starting, Service: true, Crashes: 3, Imports: both, Failure: crashed}, up},
 		{"a requested start after a crash", status{State: starting, Service: true, Imports: both, Failure: crashed}, up},
@@ -52,7 +53,7 @@ func TestPresent(t *testing.T) {
 		{"a job may take long", status{State: starting, Job: true, Since: long}, up},
 		{"an old stop failed", status{State: started, Failure: &lifecycle.Failure{Operation: "stop", Message: "x"}}, up},
 		{"a stop ended its start", status{State: stopped, Imports: both, Failure: &lifecycle.Failure{
-			Operation: "start", Message: "cancelled",
+			Operation: "start", Message: "cancelled", Kind: lifecycle.Cancelled,
 		}}, up},
 		{"draining", status{State: started, Draining: []string{"/front/nginx"}}, up},
 		{"outdated", status{State: started, Upgrade: message.Redeploy}, up},

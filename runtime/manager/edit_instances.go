@@ -242,7 +242,7 @@ func (m *Manager) remove(a *app, op Remove) error {
 	if d, deployed := a.deployedBelow(i); deployed {
 		if !op.Deferred {
 			return i18n.Errorf("remove %s: %s is %s; undeploy it first, or ask for a deferred removal",
-				op.Path, a.nodes[d].path, a.nodes[d].state)
+				op.Path, a.nodes[d].path, a.nodes[d].state.String())
 		}
 		a.nodes[i].dying = true
 		m.touch(a)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 type (
@@ -51,6 +53,7 @@ func TestMistakesHaveTheirPlace(t *testing.T) {
 		if !errors.As(err, &got) {
 			t.Fatalf("%q: %v", text, err)
 		}
+		got.Message, want.Message = i18n.Raw(got.Error()), i18n.Raw(want.Error())
 		if *got != want {
 			t.Errorf("%q: got %d %q", text, got.Offset, got.Message)
 		}
