@@ -153,7 +153,8 @@ func (w *World) made(c *client, fails bool) {
 	if i := w.known(c.path); i != nil {
 		c.box.component = i.Declared.Component
 	}
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("created, %s", c.box.address)})
+	address := i18n.Raw(c.box.address)
+	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("created, %s", address), Detail: address})
 	w.target(c, profile.Configure, onConfigured, 0)
 	w.switchOn(c)
 	w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, MachineID: c.box.id})

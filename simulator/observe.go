@@ -221,6 +221,12 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	e := trace.Entry{Kind: trace.State, Path: b.Path, From: i.State.String(), To: b.Status.String(), Words: b.Why.Words()}
 	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
 		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
+	switch b.Why.Kind {
+	case message.WhyCrashed:
+		e.Failed, e.Detail = lifecycle.Crashed, b.Why.Symptom()
+	case message.WhyUnready:
+		e.Failed, e.Detail = lifecycle.Unready, b.Why.Symptom()
+	}
 	w.note(e)
 	if b.Why.Kind == message.WhyDoneBefore {
 		i.StartedWith = nil

@@ -215,6 +215,7 @@ func (w *World) noteEnd(r running, exit int, reason i18n.Text) {
 	case exit != 0:
 		e.To, e.Problem = trace.Failed, true
 		e.Words = i18n.Textf("exit code %d after %s: %s", exit, took, reason)
+		e.Failed, e.Detail = e.From, reason
 		w.note(e)
 	case took > 0:
 		e.Words = i18n.Textf("after %s", took.String())

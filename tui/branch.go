@@ -39,7 +39,7 @@ func (rs *runs) goOn(change ...scenario.Step) {
 	v := rs.past.view
 	name := i18n.Textf("from %s", pane.Clock(v.Now))
 	for _, s := range change {
-		name = i18n.Join(", ", name, stepText(s))
+		name = i18n.Join(", ", name, scenario.Describe(s))
 	}
 	again := rs.sim.Again(rs.branches.fresh, v.Past.Entry)
 	var world session.World
@@ -113,7 +113,7 @@ func (rs *runs) changePast(change scenario.Step) bool {
 	}
 	rs.do(pane.Confirm{
 		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rs.past.view.Now)), Yes: true,
-		Lines: []i18n.Text{stepText(change), "", rs.prefs.withUserKeys(kept)},
+		Lines: []i18n.Text{scenario.Describe(change), "", rs.prefs.withUserKeys(kept)},
 		Then:  func() []pane.Intent { rs.goOn(change); return nil },
 	})
 	return true
@@ -163,6 +163,3 @@ func (rs *runs) endBranch() bool {
 	rs.message = pane.Tell{Text: i18n.Textf("that run has ended; this is the run %s", f.name)}
 	return true
 }
-
-// stepText returns the words of a step.
-func stepText(s scenario.Step) i18n.Text { return i18n.Textf("%s", s) }

@@ -21,7 +21,7 @@ func (rs *runs) confirmSteps(steps []scenario.Step, then func()) {
 	}
 	c := pane.Confirm{Title: i18n.Textf("Do this in %s?", rs.option.where())}
 	for _, s := range steps {
-		c.Lines = append(append(c.Lines, stepText(s)), consent.Effects(v, s)...)
+		c.Lines = append(append(c.Lines, scenario.Describe(s)), consent.Effects(v, s)...)
 	}
 	if highest == consent.Disrupts {
 		c.Name = rs.option.Environment

@@ -2,13 +2,14 @@ package tui
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
@@ -19,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/environment/setup"
 	"github.com/roboconf/workbench/runtime/environment/setup/setuptest"
 	"github.com/roboconf/workbench/samples"
@@ -152,6 +154,7 @@ func (c *crawler) config(dir string) Config {
 	}
 	folder := func() (string, error) { return dir, nil }
 	exercises := course.Desk{Root: filepath.Join(filepath.Dir(dir), "exercises")}
+	create := planline.Additionf("create machine %s (%s)", "/back", "VM").At("/back")
 	engine := api.Requirement{Name: "container engine", Problem: "no such file or directory", Fix: "fix DOCKER_HOST"}
 	cfg := Config{
 		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
@@ -161,12 +164,12 @@ func (c *crawler) config(dir string) Config {
 		Health: func(context.Context) []api.Requirement { return []api.Requirement{engine} },
 		Preflight: func(context.Context, string) (live.Preflight, error) {
 			return live.Preflight{Destinations: []live.Destination{
-				{Lab: "bench", Title: "Containers of this host", Steps: PlanLines("+ create machine /back (VM)")},
+				{Lab: "bench", Title: "Containers of this host", Steps: []planline.Line{create}},
 				{Lab: "bench", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 				{Lab: "staging", Title: "staging", Environment: "staging", Deployed: "it is open"},
 			}}, nil
 		},
-		Create: func(string) error { return errors.New("create shop: permission denied") },
+		Create: func(string) error { return &fs.PathError{Op: "create", Path: "shop", Err: syscall.EACCES} },
 		Recent: func() []Recent {
 			deployed := Recent{Dir: dir, Running: []string{"", "staging"}, Unknown: []string{"production"}}
 			long := Recent{Dir: "/srv/" + strings.Repeat("shop", 30)}

@@ -230,11 +230,11 @@ func (rs *runs) visit(url string) {
 // command with the whole scenario.
 func (rs *runs) ranStep(command string, step scenario.Step) {
 	if rs.kind() == live.Simulation {
-		rs.noteScenario(stepText(step))
+		rs.noteScenario(scenario.Describe(step))
 		return
 	}
 	words := append([]string{command, "--site", rs.deployed()}, strings.Fields(step.String())...)
-	rs.ran(i18n.Textf("asked for: %s", stepText(step)), words...)
+	rs.ran(i18n.Textf("asked for: %s", scenario.Describe(step)), words...)
 }
 
 // noteScenario adds the command that repeats the whole simulation. last describes the latest request.

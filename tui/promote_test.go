@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	envfile "github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui"
 	"github.com/roboconf/workbench/tui/live"
@@ -25,10 +26,12 @@ import (
 
 // looks returns two destinations, one of which lacks a requirement.
 func looks() live.Preflight {
-	steps := []string{"+ image for the machines of VM: haproxy, tomcat10-common  it is not there yet"}
-	for _, of := range []string{"machine /front (VM)", "instance /front/haproxy (HAProxy)", "machine /back (VM)", "instance /back/mysql (MySQL)"} {
-		what := map[bool]string{true: "create ", false: "add "}[strings.HasPrefix(of, "machine")]
-		steps = append(steps, "+ "+what+of+"  new")
+	steps := []planline.Line{
+		planline.Additionf("image for the machines of VM: haproxy, tomcat10-common").With("it is not there yet"),
+		planline.Additionf("create machine %s (%s)", "/front", "VM").With("new").At("/front"),
+		planline.Additionf("add instance %s (%s)", "/front/haproxy", "HAProxy").With("new").At("/front/haproxy"),
+		planline.Additionf("create machine %s (%s)", "/back", "VM").With("new").At("/back"),
+		planline.Additionf("add instance %s (%s)", "/back/mysql", "MySQL").With("new").At("/back/mysql"),
 	}
 	engine := api.Requirement{
 		Name: "container engine", Problem: "no container engine answers: Docker and Podman were tried",
@@ -39,13 +42,16 @@ func looks() live.Preflight {
 			{
 				Lab: "bench", Title: "Processes of this host, simulated recipes",
 				Needs: []api.Requirement{{Name: "this host", Found: "nothing else is needed"}},
-				Steps: tui.PlanLines(steps...), Rehearsal: present.Rehearsal(api.Rehearsal{Lasts: 17e9, New: true, Profiled: true}),
+				Steps: steps, Rehearsal: present.Rehearsal(api.Rehearsal{Lasts: 17e9, New: true, Profiled: true}),
 			},
 			{Lab: "containers", Title: "Containers of this host", Needs: []api.Requirement{engine}},
 		},
 		Targets: []api.Requirement{
-			{Name: "VM lamp-docker", Found: "handler docker"},
-			{Name: "VM cloud", Problem: "the secret cloud.key does not exist", Fix: "run: roboconf secret set cloud.key"},
+			{Name: "VM lamp-docker", Found: i18n.Textf("handler %s", "docker")},
+			{
+				Name: "VM cloud", Problem: i18n.Textf("the secret %s does not exist", "cloud.key"),
+				Fix: i18n.Textf("run: roboconf secret set %s", "cloud.key"),
+			},
 		},
 	}
 }
@@ -330,12 +336,12 @@ func TestNotesOfAnEnvironmentInFrench(t *testing.T) {
 	d := drive(t, 200, 24, tui.Config{
 		Workspace: sit(t, "lamp", 80, 24).ws, Getenv: getenv(), Language: diag.French,
 		Preflight: func(context.Context, string) (live.Preflight, error) {
-			return live.Preflight{Destinations: []live.Destination{{Lab: "staging", Steps: tui.PlanLines(
-				"this replaces rollout 1, which is running",
-				"refused: "+"the published ports of /front cannot change while it is deployed; "+
+			return live.Preflight{Destinations: []live.Destination{{Lab: "staging", Steps: []planline.Line{
+				planline.Notef("this replaces rollout %d, which is %s", 1, manager.RolloutRunning.Label()),
+				planline.Refusalf("the published ports of %s cannot change while it is deployed; "+
 					"to replace the machine, with its disk and address, run this in the folder of the application, "+
-					"then push again: "+undeploy,
-			)}}}, nil
+					"then push again: %s", "/front", undeploy),
+			}}}}, nil
 		},
 	}, &m)
 	d.Keys("ctrl+k", "3")

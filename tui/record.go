@@ -67,7 +67,7 @@ func (rs *runs) saveTrace(file string, replace bool) {
 			})
 		}
 		var b strings.Builder
-		err := t.WriteJSON(&b)
+		err := t.WriteTranslatable(&b)
 		if err == nil {
 			err = workspace.ReplaceFile(file, b.String())
 		}

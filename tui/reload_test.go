@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -234,7 +235,7 @@ func TestEnvironmentIsNeverReloaded(t *testing.T) {
 // An open rollout is shown with its reason, and the palette controls it.
 func TestOpenRollout(t *testing.T) {
 	p := sitWithService(t)
-	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Done: 1, Steps: 4, Reason: "waits for /vm/web"}
+	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Done: 1, Steps: 4, Reason: "waits for /vm/web"}.Completed()
 	p.lab.Alter = func(v *live.View) { v.Rollout, v.Behind = r, true }
 	p.hear()
 	p.Miss("F5 applies the text")
@@ -271,12 +272,17 @@ func TestSimulationWithoutBroker(t *testing.T) {
 func TestRolloutInFrench(t *testing.T) {
 	p := sitInLabAt(t, shopWithService(t), 80, 24, func(p *labour) { p.language = diag.French })
 	p.Keys("f5", "l")
-	for english, french := range map[string]string{
-		"/vm/web is starting": "démarre", "/vm/web is drained": "importateurs", "/a takes /vm/web back": "reprend",
-		"/vm/web waits for Db": "attend Db", "/vm/web: start: exit 1": "de sortie 1", "the agent of /vm does not answer": "répond",
+	failure := lifecycle.Failure{Operation: "start"}.Because(i18n.Textf("exit %d", 1))
+	for reason, french := range map[i18n.Text]string{
+		i18n.Textf("%s is starting", "/vm/web"):              "démarre",
+		i18n.Textf("%s is drained", "/vm/web"):               "importateurs",
+		i18n.Textf("%s takes %s back", "/a", "/vm/web"):      "reprend",
+		i18n.Textf("%s waits for %s", "/vm/web", "Db"):       "attend Db",
+		i18n.Textf("%s: %s", "/vm/web", failure):             "de sortie 1",
+		i18n.Textf("the agent of %s does not answer", "/vm"): "répond",
 	} {
 		p.lab.Alter = func(v *live.View) {
-			v.Rollout = manager.RolloutStatus{ID: 2, State: manager.RolloutPaused, Done: 1, Steps: 4, Reason: english}
+			v.Rollout = manager.RolloutStatus{ID: 2, State: manager.RolloutPaused, Done: 1, Steps: 4, ReasonText: reason}.Completed()
 		}
 		p.hear()
 		p.See("●2/2  déploiement en pause 1/4", french)

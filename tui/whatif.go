@@ -184,7 +184,7 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 // outcome describes the effects of a change in lines.
 func (rs *runs) outcome(v *live.View, o whatif.Outcome) []i18n.Text {
 	if o.Refused != "" {
-		return []i18n.Text{i18n.Pending(o.Refused)}
+		return []i18n.Text{o.Refused}
 	}
 	if len(o.Effects) == 0 {
 		return []i18n.Text{"It has no effect."}

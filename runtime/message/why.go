@@ -91,10 +91,7 @@ func (w Why) rare() i18n.Text {
 	case WhyInterrupted:
 		return i18n.Textf("%s was interrupted", w.Detail)
 	case WhyCrashed:
-		if w.Then != "" {
-			return i18n.Textf("crashed: %s, %s", w.detail(), w.then())
-		}
-		return i18n.Textf("crashed: %s", w.detail())
+		return i18n.Textf("crashed: %s", w.Symptom())
 	case WhyUnready:
 		return i18n.Textf("not ready: %s", w.detail())
 	case WhyReady:
@@ -152,4 +149,12 @@ func FailedWords(operation string) i18n.Text {
 		return "undeploy failed"
 	}
 	return i18n.Textf("%s failed", operation)
+}
+
+// Symptom returns how a service has crashed and what follows, or why it is not ready.
+func (w Why) Symptom() i18n.Text {
+	if w.Kind == WhyCrashed && w.Then != "" {
+		return i18n.Textf("%s, %s", w.detail(), w.then())
+	}
+	return w.detail()
 }

@@ -45,6 +45,10 @@ type Entry struct {
 	Words i18n.Text
 	// Run is set for the end of a command. Trace files do not have it.
 	Run Run
+	// Failed is the operation of a lifecycle.Failure, and Detail its reason. Of kind Machine, Detail is the address of a
+	// new machine. Trace files have neither.
+	Failed string
+	Detail i18n.Text
 }
 
 // Run is a command that has ended.
@@ -67,6 +71,8 @@ type class struct {
 	kind, from, to   string
 	problem, aborted bool
 	run              Run
+	failed           string
+	detail           i18n.Text
 }
 
 // chunk is the number of entries in one allocation, so that a long trace grows without copying.
@@ -92,7 +98,7 @@ func (t *Trace) Add(e Entry) {
 	last := len(t.chunks) - 1
 	t.chunks[last] = append(t.chunks[last], record{
 		e.At, e.Path, e.Words,
-		t.shared(class{e.Kind, e.From, e.To, e.Problem, e.Aborted, e.Run}),
+		t.shared(class{e.Kind, e.From, e.To, e.Problem, e.Aborted, e.Run, e.Failed, e.Detail}),
 	})
 	t.n++
 }
@@ -127,6 +133,7 @@ func (t *Trace) At(i int) Entry {
 	return Entry{
 		Seq: i, At: r.at, Kind: r.kind, Path: r.path, From: r.from, To: r.to,
 		Text: r.words.String(), Words: r.words, Problem: r.problem, Aborted: r.aborted, Run: r.run,
+		Failed: r.failed, Detail: r.detail,
 	}
 }
 

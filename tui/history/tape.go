@@ -2,6 +2,7 @@
 package history
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/roboconf/workbench/model"
@@ -145,8 +146,8 @@ func (t *Recording) about(e trace.Entry) int32 {
 	return l
 }
 
-// created is the prefix of the entry that contains the address of a new machine.
-const created = "created, "
+// address returns the address of a new machine; "" for other entries of kind Machine.
+func address(e trace.Entry) string { return cmp.Or(e.Detail.String(), olderAddress(e)) }
 
 // step returns the marks of an instance after one more entry.
 func (t *Recording) step(m mark, e trace.Entry) mark {
@@ -163,7 +164,7 @@ func (t *Recording) step(m mark, e trace.Entry) mark {
 		m.failed = int32(e.Seq)
 	case e.Kind == trace.Recipe && e.To == trace.Ended && recipe && t.trace.At(int(m.failed)).From == e.From:
 		m.failed = -1
-	case e.Kind == trace.Machine && strings.HasPrefix(e.Text, created):
+	case e.Kind == trace.Machine && address(e) != "":
 		m.made = int32(e.Seq)
 	}
 	return m

@@ -103,7 +103,7 @@ func (t *Recording) status(l *life, m mark, addresses map[string]string) manager
 	}
 	if l.machine && s.State != lifecycle.NotDeployed {
 		if s.Address = addresses[l.path]; m.made >= 0 {
-			s.Address = strings.TrimPrefix(t.trace.At(int(m.made)).Text, created)
+			s.Address = address(t.trace.At(int(m.made)))
 		}
 	}
 	return s
@@ -111,23 +111,10 @@ func (t *Recording) status(l *life, m mark, addresses map[string]string) manager
 
 // failure returns the failure that an entry describes.
 func failure(e trace.Entry) *lifecycle.Failure {
-	if e.Kind == trace.Recipe {
-		words := e.Text
-		if _, said, told := strings.Cut(words, ": "); told {
-			words = said
-		}
-		return &lifecycle.Failure{Operation: e.From, Message: words}
+	if e.Failed == "" {
+		return olderFailure(e)
 	}
-	if operation, words, told := strings.Cut(e.Text, ": "); told {
-		switch operation { // see lifecycle.Failure.String
-		case "crashed":
-			operation = lifecycle.Crashed
-		case "not ready":
-			operation = lifecycle.Unready
-		}
-		return &lifecycle.Failure{Operation: operation, Message: words}
-	}
-	return &lifecycle.Failure{Operation: "recipe", Message: e.Text}
+	return lifecycle.Failure{Operation: e.Failed}.Because(e.Detail)
 }
 
 // published contains the exports of started instances by prefix, in the order of the instances' paths.

@@ -99,7 +99,8 @@ func entryOf(e feed.Event) (trace.Entry, bool) {
 	}
 	failed := isFailure(e)
 	if failed {
-		entry.Words = lifecycle.Failure{Operation: e.Failure.Operation}.Because(e.Failure.Reason()).Words()
+		entry.Failed, entry.Detail = e.Failure.Operation, e.Failure.Reason()
+		entry.Words = lifecycle.Failure{Operation: entry.Failed}.Because(entry.Detail).Words()
 	}
 	entry.Problem = failed || e.To == lifecycle.Problem
 	return entry, e.From != e.To || failed || e.Why == message.WhyRestarting // otherwise only the imports changed
