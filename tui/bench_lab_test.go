@@ -3,7 +3,6 @@ package tui
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -127,7 +126,7 @@ func (b *Bench) Releases(context.Context) ([]api.Release, error) { return b.Kept
 // ProposeBack returns the plan to the last good version.
 func (b *Bench) ProposeBack(ctx context.Context) (live.Plan, error) {
 	if b.Good == nil {
-		return live.Plan{}, errors.New("there are no other files with which everything was started")
+		return live.Plan{}, i18n.Errorf("there are no other files with which everything was started")
 	}
 	p, err := b.Session.Propose(b.Good)(ctx)
 	p.Back = true

@@ -46,7 +46,8 @@ func HasFrench(text i18n.Text) bool {
 	return len(known) > 0 && !slices.Contains(known, false)
 }
 
-// englishPattern matches an English format whose arguments are single words.
+// englishPattern matches an English format whose arguments are single words. In a short format they are paths or
+// numbers, because it would otherwise match the syntax of files.
 type englishPattern struct {
 	longest string // of its literal parts
 	whole   func() *regexp.Regexp
@@ -62,7 +63,11 @@ var englishPatterns = sync.OnceValue(func() (all []englishPattern) {
 		for i, part := range parts {
 			parts[i] = regexp.QuoteMeta(part)
 		}
-		compile := func() *regexp.Regexp { return regexp.MustCompile("^" + strings.Join(parts, `\S+`) + "$") }
+		argument := `\S+`
+		if len(strings.Fields(strings.Join(parts, " "))) < 4 {
+			argument = `\S*[/0-9]\S*`
+		}
+		compile := func() *regexp.Regexp { return regexp.MustCompile("^" + strings.Join(parts, argument) + "$") }
 		all = append(all, englishPattern{longest, sync.OnceValue(compile)})
 	}
 	return all

@@ -3,7 +3,6 @@ package tui
 import (
 	"context"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -155,7 +154,7 @@ func (c *crawler) config(dir string) Config {
 	folder := func() (string, error) { return dir, nil }
 	exercises := course.Desk{Root: filepath.Join(filepath.Dir(dir), "exercises")}
 	create := planline.Additionf("create machine %s (%s)", "/back", "VM").At("/back")
-	engine := api.Requirement{Name: "container engine", Problem: "no such file or directory", Fix: "fix DOCKER_HOST"}
+	engine := api.Requirement{Name: "container engine", Problem: "no such file or directory", Fix: i18n.Textf("fix %s", "DOCKER_HOST")}
 	cfg := Config{
 		Workspace: ws, Group: group, Language: c.lang, Version: "v1.0.0",
 		Getenv: func(name string) string { return map[string]string{"TERM": "xterm", "LANG": "C.UTF-8"}[name] },
@@ -169,7 +168,7 @@ func (c *crawler) config(dir string) Config {
 				{Lab: "staging", Title: "staging", Environment: "staging", Deployed: "it is open"},
 			}}, nil
 		},
-		Create: func(string) error { return &fs.PathError{Op: "create", Path: "shop", Err: syscall.EACCES} },
+		Create: func(string) error { return i18n.Errorf("create %s: %w", "shop", syscall.EACCES) },
 		Recent: func() []Recent {
 			deployed := Recent{Dir: dir, Running: []string{"", "staging"}, Unknown: []string{"production"}}
 			long := Recent{Dir: "/srv/" + strings.Repeat("shop", 30)}

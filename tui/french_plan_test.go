@@ -94,9 +94,9 @@ func planStates() (all [][]manager.Status) {
 		}
 		for _, failure := range []*lifecycle.Failure{
 			nil,
-			{Operation: "start", Message: "exit code 127", Tries: 5},
-			{Operation: "deploy", Message: "timeout after 15m0s"},
-			{Operation: "update", Message: "killed by SIGKILL"},
+			lifecycle.Failure{Operation: "start", Tries: 5}.Because(i18n.Textf("exit code %d", 127)),
+			lifecycle.Failure{Operation: "deploy"}.Because(i18n.Textf("timeout after %s", "15m0s")),
+			lifecycle.Failure{Operation: "update"}.Because(i18n.Textf("killed by %s", "SIGKILL")),
 		} {
 			all = append(all, []manager.Status{
 				{Path: "/vm", Component: "VM", Machine: true, State: machine},

@@ -25,6 +25,7 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 	// in a page, only these are keys for sure
 	inPage := regexp.MustCompile("`?\\^K`?,? `?\\S`?[ .,)]|" +
 		"(F5|\\^[A-Z]|[Pp]ress)[^.]*`[A-Z]`|(F5|`!`|then|[Pp]ress),? [B-HJ-Z]\\b")
+	ofTerminal := regexp.MustCompile(`\^[A-Z]|\bF\d`) // in other texts, a capital letter is a placeholder
 	files := append(catalogueFiles(), "../README.md")
 	for _, root := range []string{"../docs", "../course/exercises"} {
 		err := filepath.WalkDir(root, func(name string, _ fs.DirEntry, err error) error {
@@ -46,6 +47,8 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 			texts := []string{line}
 			if filepath.Ext(file) == ".md" {
 				texts = inPage.FindAllString(line, -1)
+			} else if filepath.Base(file) != "tui.txt" && !ofTerminal.MatchString(line) {
+				continue
 			}
 			for _, text := range texts {
 				for _, key := range tuitest.NamedKeys(text) {

@@ -2,13 +2,13 @@
 package export
 
 import (
-	"fmt"
 	"io"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/diagram"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Options are the options of an exported picture.
@@ -39,7 +39,7 @@ func ForFile(name string) (Writer, error) {
 		}
 		usual = append(usual, endings[format][0])
 	}
-	return nil, fmt.Errorf("%s is no name for a picture: end it with %s", name, strings.Join(usual, ", "))
+	return nil, i18n.Errorf("%s is no name for a picture: end it with %s", name, strings.Join(usual, ", "))
 }
 
 // Find returns the writer of a format; the error lists the formats.
@@ -48,7 +48,7 @@ func Find(format string) (Writer, error) {
 	if w := writers[format]; w != nil {
 		return w, nil
 	}
-	return nil, fmt.Errorf("unknown format %q: use one of %s", format, strings.Join(Formats(), ", "))
+	return nil, i18n.Errorf("unknown format %q: use one of %s", format, strings.Join(Formats(), ", "))
 }
 
 // layout returns the picture of a document, with the requested width and any height.

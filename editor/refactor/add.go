@@ -1,11 +1,10 @@
 package refactor
 
 import (
-	"errors"
-	"fmt"
 	"path"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/near"
@@ -21,7 +20,7 @@ func Add(r *load.Result, parent, component, name string) ([]source.Edit, error) 
 	parent = strings.TrimSuffix(parent, "/")
 	edits, err := add(r, parent, component, name)
 	if err != nil {
-		return nil, fmt.Errorf("add %s/%s: %w", parent, name, err)
+		return nil, i18n.Errorf("add %s/%s: %w", parent, name, err)
 	}
 	return edits, nil
 }
@@ -38,7 +37,7 @@ func add(r *load.Result, parent, component, name string) ([]source.Edit, error) 
 	}
 	b, err := blockOf(r, parent)
 	if err != nil {
-		return nil, fmt.Errorf("below %s: %w", parent, err)
+		return nil, i18n.Errorf("below %s: %w", parent, err)
 	}
 	if err := free(r, parent, name); err != nil {
 		return nil, err
@@ -56,9 +55,9 @@ func known(g *model.Graph, component string) error {
 		names = append(names, c.Name)
 	}
 	if alike := near.Names(component, names); len(alike) > 0 {
-		return fmt.Errorf("there is no component %q; did you mean %s?", component, strings.Join(alike, " or "))
+		return i18n.Errorf("there is no component %q; did you mean %s?", component, strings.Join(alike, " or "))
 	}
-	return fmt.Errorf("there is no component %q", component)
+	return i18n.Errorf("there is no component %q", component)
 }
 
 // inside returns the edit that adds a block before the closing bracket of this one.
@@ -90,15 +89,15 @@ func (b body) indentInside(own string) string {
 func addRoot(r *load.Result, component, name string) ([]source.Edit, error) {
 	entry := r.App.Descriptor.InstanceEntry
 	if entry == "" {
-		return nil, errors.New("the descriptor names no file of instances; add instance-entry-point = main.instances to it")
+		return nil, i18n.Errorf("the descriptor names no file of instances; add instance-entry-point = main.instances to it")
 	}
 	file := path.Join(r.Base, "instances", entry)
 	if f := r.Files[file]; f != nil && f.Tree != nil {
 		if f.Tree.Kind() == syntax.GraphFile {
-			return nil, fmt.Errorf("%s is a file of the graph; instances have a file of their own", file)
+			return nil, i18n.Errorf("%s is a file of the graph; instances have a file of their own", file)
 		}
 		if _, last := f.Tree.ChunkAt(len(f.Text)); last != nil && last.Item().Opens() && last.Item().Close().Len() == 0 {
-			return nil, fmt.Errorf("the last block of %s has no closing bracket; add it first", file)
+			return nil, i18n.Errorf("the last block of %s has no closing bracket; add it first", file)
 		}
 	}
 	return Append(r, file, instanceText(component, name)), nil

@@ -1,9 +1,9 @@
 package refactor
 
 import (
-	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
@@ -21,27 +21,27 @@ type block struct {
 func blockOf(r *load.Result, path string) (*block, error) {
 	branch := model.Branch(r.App.Instances, path)
 	if len(branch) == 0 {
-		return nil, fmt.Errorf("there is no instance %s", path)
+		return nil, i18n.Errorf("there is no instance %s", path)
 	}
 	i := branch[len(branch)-1]
 	f := r.Files[i.File]
 	if i.File == "" || f == nil || f.Tree == nil {
-		return nil, fmt.Errorf("no file declares it")
+		return nil, i18n.Errorf("no file declares it")
 	}
 	start, chunk := f.Tree.ChunkAt(i.Base)
 	if chunk == nil || start != i.Base {
-		return nil, fmt.Errorf("no file declares it")
+		return nil, i18n.Errorf("no file declares it")
 	}
 	b := &block{body: body{file: i.File, text: f.Text, base: start}, instance: i, branch: branch}
 	at := f.Lines.Position(start + i.Header.Start)
 	node, found := nodeAt(chunk.Item(), i.Header.Start)
 	switch b.node = node; {
 	case !found:
-		return nil, fmt.Errorf("no file declares it")
+		return nil, i18n.Errorf("no file declares it")
 	case node.Close().Len() == 0:
-		return nil, fmt.Errorf("its block has no closing bracket (%s:%d); add it first", i.File, at.Line)
+		return nil, i18n.Errorf("its block has no closing bracket (%s:%d); add it first", i.File, at.Line)
 	case i.NameSpan.Len() == 0:
-		return nil, fmt.Errorf("its block has no name (%s:%d); add it first", i.File, at.Line)
+		return nil, i18n.Errorf("its block has no name (%s:%d); add it first", i.File, at.Line)
 	}
 	return b, nil
 }

@@ -1,9 +1,9 @@
 package refactor
 
 import (
-	"fmt"
 	"strconv"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
@@ -28,7 +28,7 @@ func Delete(r *load.Result, path string) ([]source.Edit, error) {
 		edits, err = b.oneLess(r, path)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("delete %s: %w", path, err)
+		return nil, i18n.Errorf("delete %s: %w", path, err)
 	}
 	return edits, nil
 }
@@ -37,7 +37,7 @@ func Delete(r *load.Result, path string) ([]source.Edit, error) {
 func (b *block) alone(path string) error {
 	for _, i := range b.branch[:len(b.branch)-1] {
 		if i.Count >= 2 {
-			return fmt.Errorf("it is declared once for the %d copies of the instance %s, so it would go from all of them; "+
+			return i18n.Errorf("it is declared once for the %d copies of the instance %s, so it would go from all of them; "+
 				"if that is what you want, delete its block in %s", i.Count, i.Name, b.file)
 		}
 	}
@@ -78,7 +78,7 @@ func (b *block) oneLess(r *load.Result, path string) ([]source.Edit, error) {
 	count, name := b.instance.Count, b.declared()
 	width := len(strconv.Itoa(count))
 	if last := name + strconv.Itoa(count); b.instance.Name != last {
-		return nil, fmt.Errorf("it is one of the %d instances that the count of one block makes in %s, and only the last can go alone; "+
+		return nil, i18n.Errorf("it is one of the %d instances that the count of one block makes in %s, and only the last can go alone; "+
 			"delete %s/%s, or write one block for each", count, b.file, model.Parent(path), last)
 	}
 	left := count - 1
@@ -102,7 +102,7 @@ func (b *block) canBeCalled(r *load.Result, path, name string) error {
 	for other, i := range model.Walk(r.App.Instances) {
 		same := i.File == b.instance.File && i.Base == b.instance.Base && i.Header == b.instance.Header
 		if model.Parent(other) == model.Parent(path) && !same && declaredName(r, i) == name {
-			return fmt.Errorf("the block would have to be called %s, as the one of %s is; rename that one first", name, other)
+			return i18n.Errorf("the block would have to be called %s, as the one of %s is; rename that one first", name, other)
 		}
 	}
 	return nil

@@ -1,10 +1,10 @@
 package refactor
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
@@ -78,11 +78,12 @@ func exporters(g *model.Graph) (names []string) {
 func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error) {
 	t := r.App.Graph.Component(component)
 	if t == nil {
-		return nil, fmt.Errorf("add %s to the %s of %s: %w", entry, list, component, known(r.App.Graph, component))
+		return nil, i18n.Errorf("add %s to the %s of %s: %w", entry, list, component, known(r.App.Graph, component))
 	}
 	b, ok := bodyOf(r, t.Origin)
 	if !ok {
-		return nil, fmt.Errorf("add %s to the %s of %s: its block lacks a bracket, or no file declares it; correct its text first", entry, list, component)
+		return nil, i18n.Errorf("add %s to the %s of %s: its block lacks a bracket, or no file declares it; "+
+			"correct its text first", entry, list, component)
 	}
 	return b.addTo(list, entry), nil
 }
@@ -91,7 +92,7 @@ func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error
 func Loosen(r *load.Result, component, prefix string) ([]source.Edit, error) {
 	edits := loosen(r.App.Graph, component, prefix)
 	if len(edits) == 0 {
-		return nil, fmt.Errorf("make the import of %s by %s optional: no file has such an import", prefix, component)
+		return nil, i18n.Errorf("make the import of %s by %s optional: no file has such an import", prefix, component)
 	}
 	return edits, nil
 }

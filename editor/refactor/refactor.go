@@ -6,9 +6,9 @@
 package refactor
 
 import (
-	"fmt"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
@@ -26,7 +26,7 @@ func Copy(r *load.Result, path, name string) ([]source.Edit, error) {
 		err = free(r, model.Parent(path), name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("copy %s: %w", path, err)
+		return nil, i18n.Errorf("copy %s: %w", path, err)
 	}
 	span, end := b.span(), syntax.LineEnd(b.text[b.span().Start:])
 	text := end + b.renamed(name)
@@ -62,7 +62,7 @@ func isPrivate(name string) bool {
 // free returns the reason why a new instance below a parent cannot have a name; nil if it can.
 func free(r *load.Result, parent, name string) error {
 	if !model.IsFlexID(name) {
-		return fmt.Errorf("%q is not a valid name: it starts with a letter or _, then has letters, digits, spaces, _, - or dots", name)
+		return i18n.Errorf("%q is not a valid name: it starts with a letter or _, then has letters, digits, spaces, _, - or dots", name)
 	}
 	siblings := r.App.Instances
 	if over := model.Find(r.App.Instances, parent); over != nil {
@@ -71,9 +71,9 @@ func free(r *load.Result, parent, name string) error {
 	for _, i := range siblings {
 		switch path := parent + "/" + i.Name; {
 		case i.Name == name:
-			return fmt.Errorf("the instance %s already exists; give another name", path)
+			return i18n.Errorf("the instance %s already exists; give another name", path)
 		case declaredName(r, i) == name:
-			return fmt.Errorf("the block of %s has the name %s already, its count adds the index; give another name", path, name)
+			return i18n.Errorf("the block of %s has the name %s already, its count adds the index; give another name", path, name)
 		}
 	}
 	return nil

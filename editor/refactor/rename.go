@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/probe"
 	recipes "github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
@@ -42,7 +43,7 @@ func Renamable(g langquery.Snapshot, file string, at int) (source.Span, string, 
 	}
 	r := &renamer{Snapshot: g, name: use.Name, uses: names.Uses(g, use.Name)}
 	if err := r.known(); err != nil {
-		return source.Span{}, "", fmt.Errorf("rename %s: %w", r.old(), err)
+		return source.Span{}, "", i18n.Errorf("rename %s: %w", r.old(), err)
 	}
 	text, _ := g.Text(use.Place.File)
 	return use.Place.Span, use.Place.Span.Of(text), nil
@@ -67,7 +68,7 @@ func RenameName(g langquery.Snapshot, n names.Name, to string) (Renaming, error)
 	r := &renamer{Snapshot: g, name: n, to: to, uses: names.Uses(g, n)}
 	r.out.Name = n
 	if err := r.rename(); err != nil {
-		return Renaming{}, fmt.Errorf("rename %s to %s: %w", r.old(), to, err)
+		return Renaming{}, i18n.Errorf("rename %s to %s: %w", r.old(), to, err)
 	}
 	return r.out, nil
 }
@@ -191,23 +192,23 @@ func (r *renamer) known() error {
 		return err
 	}
 	if len(r.uses) == 0 {
-		return fmt.Errorf("it does not occur in any file")
+		return i18n.Errorf("it does not occur in any file")
 	}
 	if !slices.ContainsFunc(r.uses, func(u names.Use) bool { return u.Role == names.Declaration }) {
 		switch r.name.Kind {
 		case names.Prefix, names.Alias:
-			return fmt.Errorf("no application that is open exports it; open the one that does")
+			return i18n.Errorf("no application that is open exports it; open the one that does")
 		}
-		return fmt.Errorf("it is declared nowhere; correct it where it stands, at %s", r.where(r.uses[0].Place))
+		return i18n.Errorf("it is declared nowhere; correct it where it stands, at %s", r.where(r.uses[0].Place))
 	}
 	if r.name.Kind == names.Variable && isNetwork(r.name.Text) {
-		return fmt.Errorf("the platform gives its value to a variable of this very name; with another one it would have none")
+		return i18n.Errorf("the platform gives its value to a variable of this very name; with another one it would have none")
 	}
 	if l, found := r.stagesUsingIt(); found {
-		return fmt.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
+		return i18n.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
 	}
 	if at, found := r.readByCheck(); found {
-		return fmt.Errorf("%s reads the value by this name; a section [VALUE HANDLER NAME] can give it another", r.where(at))
+		return i18n.Errorf("%s reads the value by this name; a section [VALUE HANDLER NAME] can give it another", r.where(at))
 	}
 	return nil
 }
@@ -233,9 +234,9 @@ func (r *renamer) unpackaged() (err error) {
 		switch {
 		case p == nil || u.Dir != "":
 		case u.Role == names.Declaration:
-			return fmt.Errorf("the package %s declares it, and packages cannot be edited", p.Name)
+			return i18n.Errorf("the package %s declares it, and packages cannot be edited", p.Name)
 		case err == nil:
-			err = fmt.Errorf("%s uses it, and packages cannot be edited", r.where(u.Place))
+			err = i18n.Errorf("%s uses it, and packages cannot be edited", r.where(u.Place))
 		}
 	}
 	return err
@@ -252,7 +253,7 @@ func (r *renamer) readable() error {
 		for base, chunk := range f.Tree.Chunks() {
 			if errs := chunk.Errors(); len(errs) > 0 && strings.Contains(chunk.Text(), word) && severe(errs) {
 				at := source.Place{File: name, Span: errs[0].Span.Shift(base)}
-				return fmt.Errorf("%s cannot be read, and it may mention the name; correct it first", r.where(at))
+				return i18n.Errorf("%s cannot be read, and it may mention the name; correct it first", r.where(at))
 			}
 		}
 	}

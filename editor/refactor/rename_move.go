@@ -1,12 +1,12 @@
 package refactor
 
 import (
-	"fmt"
 	"io/fs"
 	"path"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/diag"
@@ -47,7 +47,7 @@ func (r *renamer) moveComponent() error {
 	}
 	from, to := inProject(r.Result, "graph", r.name.Text), inProject(r.Result, "graph", r.to)
 	if r.exists(to) {
-		return fmt.Errorf("there is a folder %s already: it would become the recipe of this", to)
+		return i18n.Errorf("there is a folder %s already: it would become the recipe of this", to)
 	}
 	if !r.exists(from) {
 		return nil
@@ -95,7 +95,7 @@ func (r *renamer) bears(name string) bool {
 
 func (r *renamer) moveTo(from, to string) error {
 	if r.exists(to) {
-		return fmt.Errorf("there is a file %s already", to)
+		return i18n.Errorf("there is a file %s already", to)
 	}
 	r.out.Moves = append(r.out.Moves, source.Move{From: from, To: to})
 	return nil
@@ -136,7 +136,7 @@ func (r *renamer) scripts() error {
 		was := severeIn(command.Run(command.Parse(file, called, text), before).Problems)
 		now := severeIn(command.Run(command.Parse(file, called, source.Apply(text, byFile[file])), after).Problems)
 		if len(now) > len(was) {
-			return fmt.Errorf("%s would no longer run: %s", r.where(now[0].Place), now[0].Message(r.Language))
+			return i18n.Errorf("%s would no longer run: %s", r.where(now[0].Place), now[0].Message(r.Language))
 		}
 	}
 	return nil

@@ -1,13 +1,13 @@
 package refactor
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	recipes "github.com/roboconf/workbench/model/recipe"
@@ -52,20 +52,20 @@ func (r *renamer) free(n names.Name) error {
 	}
 	u := uses[0]
 	if u.Role == names.Declaration {
-		return fmt.Errorf("the name is taken: see %s", r.where(u.Place))
+		return i18n.Errorf("the name is taken: see %s", r.where(u.Place))
 	}
-	return fmt.Errorf("%s mentions that name already and would come to mean this; correct it first", r.where(u.Place))
+	return i18n.Errorf("%s mentions that name already and would come to mean this; correct it first", r.where(u.Place))
 }
 
 // acceptableType checks the new name of a component or a facet.
 func (r *renamer) acceptableType() error {
 	switch {
 	case !model.IsTypeName(r.to):
-		return fmt.Errorf("this is not a valid name of a type: it starts with a letter or _, then has letters, digits, _ or -")
+		return i18n.Errorf("this is not a valid name of a type: it starts with a letter or _, then has letters, digits, _ or -")
 	case !namesType(r.to):
-		return fmt.Errorf("this is a keyword: the block would be read as something else")
+		return i18n.Errorf("this is a keyword: the block would be read as something else")
 	case r.Result.App.Descriptor.ExportsPrefix == r.to:
-		return fmt.Errorf("the descriptor exports variables under this prefix; others could not tell them apart")
+		return i18n.Errorf("the descriptor exports variables under this prefix; others could not tell them apart")
 	}
 	for _, k := range []names.Kind{names.Component, names.Facet, names.Prefix} {
 		if err := r.free(names.Name{Kind: k, Text: r.to}); err != nil {
@@ -95,7 +95,7 @@ func (r *renamer) noVariableUnder(prefix string) error {
 	found := func(o model.Origin, list []model.Variable) error {
 		for _, v := range list {
 			if starts(v.Name) {
-				return fmt.Errorf("%s is a variable at %s; it would become one of this type", v.Name, r.where(o.Place(v.Span)))
+				return i18n.Errorf("%s is a variable at %s; it would become one of this type", v.Name, r.where(o.Place(v.Span)))
 			}
 		}
 		return nil
@@ -113,7 +113,7 @@ func (r *renamer) noVariableUnder(prefix string) error {
 	for _, i := range model.Walk(r.Result.App.Instances) {
 		for _, o := range i.Overrides {
 			if starts(o.Name) {
-				return fmt.Errorf("%s is set at %s; it would become a variable of this type", o.Name, r.where(i.Place(o.Span)))
+				return i18n.Errorf("%s is set at %s; it would become a variable of this type", o.Name, r.where(i.Place(o.Span)))
 			}
 		}
 	}
@@ -127,17 +127,17 @@ var graphProperties = []string{"installer", "children", "exports", "imports", "f
 func (r *renamer) acceptableVariable() error {
 	switch {
 	case !model.IsID(r.to):
-		return fmt.Errorf("this is not a valid name of a variable: it starts with a letter or _, then has letters, digits, _, - or dots")
+		return i18n.Errorf("this is not a valid name of a variable: it starts with a letter or _, then has letters, digits, _, - or dots")
 	case syntax.IsInstanceProperty(r.to) || syntax.IsData(r.to) || slices.Contains(graphProperties, r.to):
-		return fmt.Errorf("this is a property of the language: no instance could give the variable a value")
+		return i18n.Errorf("this is a property of the language: no instance could give the variable a value")
 	case r.to == model.ForProperty:
-		return fmt.Errorf("this is a property of instances: with such a variable, they could not name their consumers")
+		return i18n.Errorf("this is a property of instances: with such a variable, they could not name their consumers")
 	case isNetwork(r.to):
-		return fmt.Errorf("the platform gives its value to a variable of that name: the address of the machine")
+		return i18n.Errorf("the platform gives its value to a variable of that name: the address of the machine")
 	}
 	g := r.Result.App.Graph
 	if prefix, _ := model.SplitName(r.to); prefix != "" && (g.Component(prefix) != nil || g.Facet(prefix) != nil) {
-		return fmt.Errorf("what stands before the dot is a type: the name would mean a variable of it")
+		return i18n.Errorf("what stands before the dot is a type: the name would mean a variable of it")
 	}
 	p := r.publishers()
 	if err := r.freeIn(p); err != nil {
@@ -199,9 +199,9 @@ func (r *renamer) freeIn(p *publishers) error {
 			switch _, local := model.SplitName(v.Name); {
 			case local == r.name.Text:
 			case local == r.to:
-				return fmt.Errorf("%s exports a variable of that name already", owner)
+				return i18n.Errorf("%s exports a variable of that name already", owner)
 			case recipes.Mangle(local) == recipes.Mangle(r.to):
-				return fmt.Errorf("%s exports %s, which is called the same in scripts", owner, local)
+				return i18n.Errorf("%s exports %s, which is called the same in scripts", owner, local)
 			}
 		}
 		return nil
@@ -225,13 +225,13 @@ func (r *renamer) unmentioned(p *publishers) error {
 	for _, c := range r.Result.App.Graph.Components() {
 		for _, i := range c.Imports {
 			if !i.External && i.Name == r.to && p.named[i.Prefix] {
-				return fmt.Errorf("%s imports %s already; correct it first", r.where(c.Place(i.Span)), i.Full())
+				return i18n.Errorf("%s imports %s already; correct it first", r.where(c.Place(i.Span)), i.Full())
 			}
 		}
 	}
 	for _, x := range r.Result.App.Descriptor.Exports {
 		if prefix, local := model.SplitName(x.Variable); local == r.to && p.named[prefix] {
-			return fmt.Errorf("the descriptor exports %s already; correct it first", x.Variable)
+			return i18n.Errorf("the descriptor exports %s already; correct it first", x.Variable)
 		}
 	}
 	for path, i := range model.Walk(r.Result.App.Instances) {
@@ -242,9 +242,9 @@ func (r *renamer) unmentioned(p *publishers) error {
 			prefix, local := model.SplitName(o.Name)
 			switch {
 			case o.Name == r.to, local == r.to && p.named[prefix]:
-				return fmt.Errorf("%s sets %s of its own at %s; it would override this", path, o.Name, r.where(i.Place(o.Span)))
+				return i18n.Errorf("%s sets %s of its own at %s; it would override this", path, o.Name, r.where(i.Place(o.Span)))
 			case o.Name == r.name.Text && r.shared(i.Component):
-				return fmt.Errorf("%s sets several variables at once by %s, at %s; write the full name of each",
+				return i18n.Errorf("%s sets several variables at once by %s, at %s; write the full name of each",
 					path, o.Name, r.where(i.Place(o.Span)))
 			}
 		}

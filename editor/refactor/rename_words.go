@@ -1,7 +1,6 @@
 package refactor
 
 import (
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/names"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/rollout"
 	"github.com/roboconf/workbench/model/source"
@@ -21,13 +21,14 @@ func (r *renamer) acceptableInstance() error {
 		r.to = strings.TrimSpace(r.to)
 	}
 	if !model.IsFlexID(r.to) {
-		return fmt.Errorf("this is not a valid name of an instance: it starts with a letter or _, then has letters, digits, spaces, _, - or dots")
+		return i18n.Errorf("this is not a valid name of an instance: it starts with a letter or _, " +
+			"then has letters, digits, spaces, _, - or dots")
 	}
 	if hidden := names.Hidden(r.Snapshot, r.name); len(hidden) > 0 {
-		return fmt.Errorf("%s leads to it by a variable, which would lead nowhere; write the name there first", r.where(hidden[0]))
+		return i18n.Errorf("%s leads to it by a variable, which would lead nowhere; write the name there first", r.where(hidden[0]))
 	}
 	if at, bare := r.unquoted(); bare && strings.Contains(r.to, " ") {
-		return fmt.Errorf("%s writes its path without quotes, which a name with a blank needs; add them first", r.where(at))
+		return i18n.Errorf("%s writes its path without quotes, which a name with a blank needs; add them first", r.where(at))
 	}
 	above := path.Dir(r.name.Text)
 	if r.name.Owner != "" {
@@ -37,7 +38,7 @@ func (r *renamer) acceptableInstance() error {
 		for _, name := range level.renamed {
 			for _, i := range level.siblings {
 				if i.Name == name {
-					return fmt.Errorf("the instance %s already exists", level.above+"/"+name)
+					return i18n.Errorf("the instance %s already exists", level.above+"/"+name)
 				}
 			}
 			if err := r.freePath(level.above+"/"+name, ""); err != nil {
@@ -66,7 +67,7 @@ func (r *renamer) unquoted() (source.Place, bool) {
 // freePath returns an error if a command file creates the path, or mentions it although it does not exist.
 func (r *renamer) freePath(at, owner string) error {
 	if owner != "" && model.Find(r.Result.App.Instances, at) != nil {
-		return fmt.Errorf("the instance %s already exists", at)
+		return i18n.Errorf("the instance %s already exists", at)
 	}
 	if err := r.free(names.Name{Kind: names.Instance, Text: at}); err != nil {
 		return err
@@ -131,7 +132,7 @@ func indexOf(i *model.Instance) string {
 // acceptableWord checks the names of commands, rules, events, targets and variables of commands.
 func (r *renamer) acceptableWord() error {
 	if r.to == "" {
-		return fmt.Errorf("the name is empty")
+		return i18n.Errorf("the name is empty")
 	}
 	bad, words := "", []string(nil)
 	switch r.name.Kind {
@@ -156,13 +157,13 @@ func (r *renamer) acceptableWord() error {
 		bad = "=()#$\\"
 	}
 	if i := strings.IndexFunc(r.to, func(c rune) bool { return c < ' ' || strings.ContainsRune(bad, c) }); i >= 0 {
-		return fmt.Errorf("%q cannot stand in such a name", r.to[i:i+1])
+		return i18n.Errorf("%q cannot stand in such a name", r.to[i:i+1])
 	}
 	if slices.ContainsFunc(words, func(w string) bool { return strings.EqualFold(w, r.to) }) {
-		return fmt.Errorf("this is a keyword")
+		return i18n.Errorf("this is a keyword")
 	}
 	if r.name.Kind == names.Command && strings.EqualFold(path.Ext(r.to), ".commands") {
-		return fmt.Errorf("a command is called without the extension of its file")
+		return i18n.Errorf("a command is called without the extension of its file")
 	}
 	if r.name.Kind == names.Script {
 		return r.acceptableScript()
@@ -176,13 +177,13 @@ var generators = []string{"UUID", "MILLI_TIME", "NANO_TIME", "SMART_INDEX", "EXI
 func (r *renamer) acceptableScript() error {
 	word, _, _ := strings.Cut(r.to, " ")
 	if slices.Contains(generators, word) {
-		return fmt.Errorf("the platform gives a value to this variable")
+		return i18n.Errorf("the platform gives a value to this variable")
 	}
 	if err := r.free(names.Name{Kind: names.Script, Owner: r.name.Owner, Text: r.to}); err != nil {
 		return err
 	}
 	if text, _ := r.Text(r.name.Owner); strings.Contains(text, "$("+r.to+")") {
-		return fmt.Errorf("%s mentions a variable of that name already; correct it first", r.name.Owner)
+		return i18n.Errorf("%s mentions a variable of that name already; correct it first", r.name.Owner)
 	}
 	return nil
 }
@@ -190,7 +191,7 @@ func (r *renamer) acceptableScript() error {
 // acceptablePrefix checks the new name of an external prefix.
 func (r *renamer) acceptablePrefix() error {
 	if !model.IsTypeName(r.to) {
-		return fmt.Errorf("this is not a valid prefix: it starts with a letter or _, then has letters, digits, _ or -")
+		return i18n.Errorf("this is not a valid prefix: it starts with a letter or _, then has letters, digits, _ or -")
 	}
 	for _, k := range []names.Kind{names.Prefix, names.Component, names.Facet} {
 		if err := r.free(names.Name{Kind: k, Text: r.to}); err != nil {
@@ -199,7 +200,7 @@ func (r *renamer) acceptablePrefix() error {
 	}
 	for _, other := range r.Snapshot.Beside {
 		if g := other.Result.App.Graph; g.Component(r.to) != nil || g.Facet(r.to) != nil {
-			return fmt.Errorf("%s has a type of that name", other.Result.App.Descriptor.Name)
+			return i18n.Errorf("%s has a type of that name", other.Result.App.Descriptor.Name)
 		}
 	}
 	return nil
@@ -208,7 +209,7 @@ func (r *renamer) acceptablePrefix() error {
 // acceptableAlias checks the new name of an external export.
 func (r *renamer) acceptableAlias() error {
 	if !model.IsID(r.to) {
-		return fmt.Errorf("this is not a valid name of a variable: it starts with a letter or _, then has letters, digits, _, - or dots")
+		return i18n.Errorf("this is not a valid name of a variable: it starts with a letter or _, then has letters, digits, _, - or dots")
 	}
 	return r.free(names.Name{Kind: names.Alias, Owner: r.name.Owner, Text: r.to})
 }
@@ -218,15 +219,15 @@ func (r *renamer) acceptableFile() error {
 	to := r.target()
 	switch {
 	case !strings.EqualFold(path.Ext(to), path.Ext(r.name.Text)):
-		return fmt.Errorf("the extension %s says what the file holds; keep it", path.Ext(r.name.Text))
+		return i18n.Errorf("the extension %s says what the file holds; keep it", path.Ext(r.name.Text))
 	case strings.ContainsAny(r.to, ";#\\\r\n"):
-		return fmt.Errorf("an import could not name the file: ; # and \\ have a meaning there")
+		return i18n.Errorf("an import could not name the file: ; # and \\ have a meaning there")
 	case !strings.HasPrefix(to, names.Root(r.Snapshot, r.name.Text)+"/"):
-		return fmt.Errorf("the file must stay below %s", names.Root(r.Snapshot, r.name.Text))
+		return i18n.Errorf("the file must stay below %s", names.Root(r.Snapshot, r.name.Text))
 	case textfile.IsHidden(path.Base(to)) || strings.Contains(to, "/."):
-		return fmt.Errorf("hidden files are ignored")
+		return i18n.Errorf("hidden files are ignored")
 	case r.Result.Recipe && r.entryAfter(to) != r.entryAfter(""):
-		return fmt.Errorf("a recipe without descriptor begins with main.graph, else with its first file: it would begin with another one")
+		return i18n.Errorf("a recipe without descriptor begins with main.graph, else with its first file: it would begin with another one")
 	}
 	return r.free(names.Name{Kind: names.File, Text: to})
 }

@@ -1,10 +1,10 @@
 package refactor
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
@@ -94,7 +94,7 @@ func SetProperty(r *load.Result, path, name, value string) ([]source.Edit, error
 func typeBody(r *load.Result, c *model.Component) (body, error) {
 	b, ok := bodyOf(r, c.Origin)
 	if !ok {
-		return b, fmt.Errorf("the block of %s in %s is not complete", c.Name, c.File)
+		return b, i18n.Errorf("the block of %s in %s is not complete", c.Name, c.File)
 	}
 	return b, nil
 }

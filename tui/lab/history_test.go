@@ -32,6 +32,9 @@ func TestEarlierEntries(t *testing.T) {
 		{At: time.Minute, Kind: trace.State, Path: "/vm", From: "A", To: "B", Text: "the clock was set back"},
 		{At: 3 * time.Minute, Kind: trace.State, Path: "/vm", From: "B", To: "B", Text: "update: exit code 1", Problem: true},
 	}
+	for i := range got {
+		got[i].Words = "" // Text has them in English
+	}
 	if !first.Equal(began) || !slices.Equal(got, want) {
 		t.Errorf("from %v:\n%v, want\n%v", first, got, want)
 	}

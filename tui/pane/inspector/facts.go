@@ -68,7 +68,7 @@ func (p *Pane) running(s manager.Status) {
 	if s.Age == rollout.Old { // it still publishes its former values, which the view lacks
 		p.exports("Exports of the new version", p.view.Exports(p.path))
 	} else {
-		p.exports("Exports", p.view.Exports(p.path))
+		p.exports("[[heading]]Exports", p.view.Exports(p.path))
 	}
 	p.machine(s)
 }
@@ -150,7 +150,7 @@ func (p *Pane) imports(s manager.Status) {
 	held := map[string]bool{}
 	needs := g.Imports(c)
 	if len(needs) > 0 {
-		p.head("Imports")
+		p.head("[[heading]]Imports")
 	}
 	for _, i := range s.Imports {
 		held[i.Prefix] = true
@@ -211,7 +211,7 @@ func (p *Pane) written() {
 		return
 	}
 	p.needs(c)
-	p.exports("Exports", model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
+	p.exports("[[heading]]Exports", model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
 }
 
 // needs adds the imports that the component declares.
@@ -222,7 +222,7 @@ func (p *Pane) needs(c *model.Component) {
 			continue
 		}
 		if len(told) == 0 {
-			p.head("Imports")
+			p.head("[[heading]]Imports")
 		}
 		told[n.Prefix] = true
 		var text i18n.Text = "required"
