@@ -110,7 +110,7 @@ func (w *World) serviceDue(c *client, serial uint64) {
 func (w *World) crashService(f fault.Crash, i *instance) error {
 	if c := w.agentOf(&i.Instance); c != nil {
 		if s := c.box.service(i.Path); s.alive() {
-			s.state, s.exit, s.reason, s.due = agent.ServiceExited, 137, "killed by SIGKILL", w.now
+			s.state, s.exit, s.reason, s.due = agent.ServiceExited, 137, i18n.Textf("killed by %s", "SIGKILL"), w.now
 			w.at(c, onService, 0, s.serial)
 			return nil
 		}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/config"
@@ -94,10 +93,10 @@ type Bill struct {
 
 // Line is a kind of part.
 type Line struct {
-	What    string  `json:"what"`
-	Count   int     `json:"count"`
-	Month   float64 `json:"month"` // of all
-	Unknown bool    `json:"unknown,omitempty"`
+	What    i18n.Text `json:"what"`
+	Count   int       `json:"count"`
+	Month   float64   `json:"month"` // of all
+	Unknown bool      `json:"unknown,omitempty"`
 }
 
 // During returns the costs of a shorter time than a month.
@@ -109,10 +108,7 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 		b.Currency, b.Date = t.Currency, cmp.Or(b.Date, t.Date)
 	}
 	for _, p := range parts {
-		what := strings.TrimSpace(string(p.Kind) + " " + p.Name)
-		if p.GB > 0 {
-			what += fmt.Sprintf(", %d GB", p.GB)
-		}
+		what := Describe(p)
 		cost, date := t.month(p)
 		known, first := date != "", !slices.ContainsFunc(b.Lines, func(l Line) bool { return !l.Unknown })
 		if !known {
@@ -121,7 +117,7 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 			b.Date = date
 		}
 		b.Month += cost
-		at := slices.IndexFunc(b.Lines, func(l Line) bool { return l.What == what && l.Unknown != known })
+		at := slices.IndexFunc(b.Lines, func(l Line) bool { return l.What.String() == what.String() && l.Unknown != known })
 		if at < 0 {
 			at = len(b.Lines)
 			b.Lines = append(b.Lines, Line{What: what, Unknown: !known})
@@ -129,6 +125,19 @@ func (b *Bill) Add(t Table, parts []target.Part) {
 		b.Lines[at].Count++
 		b.Lines[at].Month += cost
 	}
+}
+
+// Describe names a part, with its size.
+func Describe(p target.Part) i18n.Text {
+	kind := i18n.Raw(string(p.Kind)) // the other kinds are the same in French
+	if p.Kind == target.PartAddress {
+		kind = "address"
+	}
+	what := i18n.Join(" ", kind, i18n.Raw(p.Name))
+	if p.GB > 0 {
+		return i18n.Textf("%s, %d GB", what, p.GB)
+	}
+	return what
 }
 
 // String says what all parts cost in an hour and in a month; "" if nothing costs money.
@@ -162,19 +171,19 @@ func amount(money float64) string {
 
 // Details lists the parts that have a price with the date of the prices, then the other parts.
 func (b Bill) Details() (lines []i18n.Text) {
-	var priced, unknown []string
+	var priced, unknown []i18n.Text
 	for _, l := range b.Lines {
-		if text := fmt.Sprintf("%d × %s", l.Count, l.What); l.Unknown {
+		if text := i18n.Textf("%d × %s", l.Count, l.What); l.Unknown {
 			unknown = append(unknown, text)
 		} else {
 			priced = append(priced, text)
 		}
 	}
 	if priced != nil {
-		lines = append(lines, i18n.Textf("prices of %s: %s", b.Date, strings.Join(priced, "; ")))
+		lines = append(lines, i18n.Textf("prices of %s: %s", b.Date, i18n.Join("; ", priced...)))
 	}
 	if unknown != nil {
-		lines = append(lines, i18n.Textf("without a price: %s", strings.Join(unknown, "; ")))
+		lines = append(lines, i18n.Textf("without a price: %s", i18n.Join("; ", unknown...)))
 	}
 	return lines
 }

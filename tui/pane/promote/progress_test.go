@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform/price"
+	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"
@@ -61,8 +62,8 @@ func TestEffectsComeFirst(t *testing.T) {
 	}
 	bill := price.Bill{Month: 73, Currency: "EUR", Date: "2026-12-01", Unknown: 1, Lines: []price.Line{
 		{What: "machine t3.small", Count: 4},
-		{What: "volume gp3, 8 GB", Count: 4},
-		{What: "address public", Count: 4},
+		{What: price.Describe(target.Part{Kind: "volume", Name: "gp3", GB: 8}), Count: 4},
+		{What: price.Describe(target.Part{Kind: "address", Name: "public"}), Count: 4},
 		{What: "address", Count: 1, Unknown: true},
 	}}
 	step := planline.Line{Kind: planline.Step, Text: i18n.Join("  ", "3", i18n.Textf("after %s and %d", "1", 2),
