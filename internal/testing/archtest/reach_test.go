@@ -10,7 +10,8 @@ const (
 		internal/config/profiletext mvdan.cc/sh/v3 model/cron model/job model/rollout github.com/netresearch/go-cron `
 	scripts = `
 		model/near model/source model/diag model/textfile model/syntax model/tint model/rule model/command
-		model/measure model/probe runtime/manager/... runtime/status runtime/operation internal/codec/phrase
+		model/measure model/probe runtime/api/planline
+		runtime/manager/... runtime/status runtime/operation internal/codec/phrase
 		model/job model/cron
 		runtime/barrier model/properties model/rollout model/bind github.com/netresearch/go-cron `
 	machines = scripts + `
@@ -47,7 +48,7 @@ const (
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
 		runtime/message `
-	cells    = "charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
+	cells    = "internal/cell internal/sanitize charm.land/... github.com/charmbracelet/... github.com/rivo/uniseg "
 	managing = language + machines + sourceParts + `
 		runtime/managerd/... runtime/bus runtime/eventloop runtime/plan/... runtime/plugin/mustache runtime/probe
 		runtime/target/userdata internal/codec/javaprops internal/notify/...
@@ -120,6 +121,7 @@ var mayReach = []importRule{
 	{"cmd/roboconf/internal/...", "package main passes in the clouds, whose SDKs make each test slow to link", world + engine + `
 		catalogue/... cmd/roboconf/internal/... course diagram/... docker/... docs/reference editor/... internal/...
 		present runtime/... samples server/... simulator/... tui/... filippo.io/age github.com/coder/websocket k8s.io/...
+		github.com/rogpeppe/go-internal
 		github.com/creack/pty github.com/emersion/... github.com/fsnotify/fsnotify github.com/rabbitmq/amqp091-go
 		github.com/sahilm/fuzzy github.com/spf13/... go.etcd.io/bbolt golang.org/x/... software.sslmate.com/... ` +
 		conversion + cells},
@@ -282,11 +284,12 @@ var mayReach = []importRule{
 	{"present", "it words the values of the API, for all clients", apiTypes},
 	{"present/locale", "it has the catalogue, and knows no value", "model/source model/diag"},
 	{"runtime/api/planline", leaf, ""},
+	{"runtime/plan/deployed", "it converts values of the API for the planner", apiTypes},
 	{"runtime/status", "clients import it, so it has values only", values + scripts},
 	{"runtime/manager/automation", pure, values + scripts + "runtime/fsm"},
 	{"runtime/manager/codec", pure, values},
 	{"runtime/manager/rollout", pure, values + scripts + "runtime/fsm"},
-	{"runtime/deployment/release", part, managing + platformTypes},
+	{"runtime/deployment/release", part, managing + platformTypes + "runtime/deployment/outputlog"},
 	{"runtime/deployment/removal", part, managing + platformTypes},
 	{"runtime/deployment/secrets", part, managing + platformTypes},
 	{"runtime/api", "clients import it, so it has values only, nothing of a server", apiTypes},
