@@ -110,12 +110,12 @@ func (r Registry) mixed(environment map[string]string) Platform {
 }
 
 // handlers describes the handlers of all platforms for users.
-func (r Registry) handlers() string {
+func (r Registry) handlers() i18n.Text {
 	var parts []i18n.Text
 	for _, p := range r {
 		parts = append(parts, i18n.Textf("%s for %s", strings.Join(p.Handlers, ", "), p.Noun))
 	}
-	return i18n.Join(", ", parts...).String()
+	return i18n.Join(", ", parts...)
 }
 
 // unknown is the provider for a deployment that a program with other platforms made.

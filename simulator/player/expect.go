@@ -70,7 +70,7 @@ func (p *play) inState(s scenario.Expect) error {
 	case !there:
 		return i18n.Errorf("there is no such instance")
 	case st.State != s.State:
-		return i18n.Errorf("it is %s", st.State.Word())
+		return i18n.Errorf("it is %s", st.State)
 	}
 	return nil
 }

@@ -106,12 +106,14 @@ func Describe(s Step) i18n.Text {
 		return operation.Text(s.Op)
 	case Break:
 		return fault.Words(s.Fault)
+	case Load, Push:
+		return cmp.Or(others().Text(s), i18n.Raw(s.String()))
 	}
-	return cmp.Or(others().Text(s), i18n.Raw(s.String()))
+	return i18n.Raw(s.String())
 }
 
-// Formats returns those of Describe for the steps that are neither an operation nor a fault.
-func Formats() []i18n.Text { return others().Formats() }
+// Formats returns those of Describe for loads and pushes.
+func Formats() []i18n.Text { return others().Formats(Load{}, Push{}) }
 
 // readStep reads a line without comment.
 func readStep(text string) (Step, error) {

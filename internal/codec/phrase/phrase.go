@@ -186,10 +186,13 @@ func (t *Table) Text(v any) i18n.Text {
 	return ""
 }
 
-// Formats returns all formats that Text uses.
-func (t *Table) Formats() (formats []i18n.Text) {
+// Formats returns the formats that Text uses for the types of some values; without values, all.
+func (t *Table) Formats(of ...any) (formats []i18n.Text) {
 	for i := range t.phrases {
-		formats = append(formats, t.phrases[i].key())
+		sameType := func(v any) bool { return reflect.TypeOf(v) == reflect.TypeOf(t.phrases[i].form.Value) }
+		if len(of) == 0 || slices.ContainsFunc(of, sameType) {
+			formats = append(formats, t.phrases[i].key())
+		}
 	}
 	return formats
 }

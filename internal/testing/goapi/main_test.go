@@ -19,6 +19,8 @@ func missing(then, now []string) []string {
 		}
 	}
 	resolved := func(line string) string {
+		// No other module can name an internal package, so it may move.
+		line = strings.ReplaceAll(line, "internal/phrase", "internal/codec/phrase")
 		for _, a := range aliases {
 			line = a.resolve(line)
 		}

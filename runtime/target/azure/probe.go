@@ -76,7 +76,7 @@ func (at site) probeMachine(ctx context.Context) error {
 // checkFit returns an error if Azure would refuse the virtual machine, when its address and volumes are paid for.
 func (s settings) checkFit(z size, i imageFacts) error {
 	unfit := func(format i18n.Text, a ...any) error {
-		return i18n.Errorf(i18n.Textf("%%w: %s", format), append([]any{errUnfit}, a...)...)
+		return i18n.Errorf("%w: %s", errUnfit, i18n.Textf(format, a...))
 	}
 	switch {
 	case z.processor != "" && i.processor != "" && z.processor != i.processor:
