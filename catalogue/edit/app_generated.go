@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -181,7 +180,7 @@ func (d *Draft) updateImages() error {
 
 // Outdated returns why an image that AddApp added to the model in a folder no longer matches its program, with the fix;
 // "" if all do.
-func Outdated(ctx context.Context, dir string) string {
+func Outdated(ctx context.Context, dir string) i18n.Text {
 	files, _ := fs.Glob(os.DirFS(dir), generatedFile("*")) // the pattern is valid
 	if len(files) == 0 {
 		return ""
@@ -198,11 +197,11 @@ func Outdated(ctx context.Context, dir string) string {
 			p, err = d.readProgram(ctx, App{Name: app})
 		}
 		if err != nil {
-			return fmt.Sprintf("the files of %s cannot be read now (%v)", app, err)
+			return i18n.Textf("the files of %s cannot be read now (%v)", app, err)
 		}
 		p.generated.Bound = d.bound(app, p.generated)
 		if len(merge.Changed(last.texts(app), p.generated.texts(app))) > 0 {
-			return fmt.Sprintf("the model no longer matches the files of %s; "+
+			return i18n.Textf("the model no longer matches the files of %s; "+
 				"update it with: roboconf add app %[1]s", app)
 		}
 	}

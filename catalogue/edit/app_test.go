@@ -133,7 +133,7 @@ func TestAnImageFollowsItsProgramAndKeepsEdits(t *testing.T) {
 		t.Errorf("after edits of the model: %s", reason)
 	}
 	p.write(".python-version", "3.13\n", "Procfile", "web: gunicorn app:app\nrelease: python app.py\n")
-	p.contains(Outdated(t.Context(), p.dir), "roboconf add app Shop")
+	p.contains(Outdated(t.Context(), p.dir).String(), "roboconf add app Shop")
 	p.contains(p.change(p.addApp(App{})), "to add it: roboconf add postgresql --for Shop")
 	p.has(dockerfile, "python:3.13", "LABEL own=1")
 	p.has(webRecipe, "env.MODE = own", "!DATABASE_URL")

@@ -111,12 +111,12 @@ func nothingToConvert(root string) error {
 			projects = append(projects, dir)
 		}
 	}
-	advice := "go to the folder of your project, or start from a sample with: roboconf new NAME"
+	advice := i18n.Text("go to the folder of your project, or start from a sample with: roboconf new NAME")
 	switch {
 	case len(candidates) > 0:
-		advice = "choose a file with --from: " + strings.Join(candidates[:min(len(candidates), mostCandidates)], ", ")
+		advice = i18n.Textf("choose a file with --from: %s", strings.Join(candidates[:min(len(candidates), mostCandidates)], ", "))
 	case len(projects) > 0:
-		advice = "name the folder of a project: " + strings.Join(projects[:min(len(projects), mostCandidates)], ", ")
+		advice = i18n.Textf("name the folder of a project: %s", strings.Join(projects[:min(len(projects), mostCandidates)], ", "))
 	}
 	if root == "." {
 		root = "this folder"

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Summary returns the lines that describe a conversion: its services, their mounts, and the findings.
@@ -148,17 +149,17 @@ func (p *Plan) Report() []string {
 }
 
 // Outcome says in one line what Apply did, or would do.
-func (p *Plan) Outcome(applied bool) string {
+func (p *Plan) Outcome(applied bool) i18n.Text {
 	model := p.Model + string(filepath.Separator)
 	switch {
 	case p.New && applied:
-		return "created " + model
+		return i18n.Textf("created %s", model)
 	case p.New:
-		return "would create " + model
+		return i18n.Textf("would create %s", model)
 	case !p.Changed():
-		return "nothing to change in " + model
+		return i18n.Textf("nothing to change in %s", model)
 	case applied:
-		return "updated " + model
+		return i18n.Textf("updated %s", model)
 	}
-	return "would update " + model
+	return i18n.Textf("would update %s", model)
 }

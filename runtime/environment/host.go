@@ -1,6 +1,9 @@
 package environment
 
-import "github.com/roboconf/workbench/internal/config/sshurl"
+import (
+	"github.com/roboconf/workbench/internal/config/sshurl"
+	"github.com/roboconf/workbench/internal/i18n"
+)
 
 // Host is where a manager runs.
 type Host struct {
@@ -30,3 +33,11 @@ func (h Host) String() string {
 
 // Port returns the port of its SSH server; "" for the usual one.
 func (h Host) Port() string { return h.port }
+
+// Words names the host for users.
+func (h Host) Words() i18n.Text {
+	if h.pod {
+		return "a pod of the cluster"
+	}
+	return i18n.Raw(h.String())
+}

@@ -135,7 +135,7 @@ func (o initOptions) write(ctx context.Context, s cli.Streams, root string) erro
 			return CreationError(s, p.Model, err)
 		}
 	}
-	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(append(p.Report(), p.Outcome(!o.dryRun)), "\n"))
+	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(append(p.Report(), s.Text(p.Outcome(!o.dryRun))), "\n"))
 	return err
 }
 
