@@ -147,7 +147,7 @@ func TestEarlierAgentStartsNoBinding(t *testing.T) {
 	b.InjectManager(fsm.Delivered{Msg: &earlier})
 	b.Do(manager.Request{Path: shopDB, State: lifecycle.DeployedStarted})
 	last := b.Finished[len(b.Finished)-1]
-	if last.Outcome != message.Rejected || !strings.Contains(last.Reason, "earlier release") {
+	if last.Outcome != message.Rejected || !strings.Contains(last.Reason.String(), "earlier release") {
 		t.Errorf("the request ended with %+v", last)
 	}
 	wantURLs(t, b, shop)
@@ -172,7 +172,7 @@ func TestEarlierAgentGetsNoRequestThatNeedsASecret(t *testing.T) {
 		b.InjectManager(fsm.Delivered{Msg: &earlier})
 		b.Do(manager.Request{Path: path, State: lifecycle.DeployedStopped})
 		last := b.Finished[len(b.Finished)-1]
-		if rejected != (last.Outcome == message.Rejected) || rejected != strings.Contains(last.Reason, "needs a secret") {
+		if rejected != (last.Outcome == message.Rejected) || rejected != strings.Contains(last.Reason.String(), "needs a secret") {
 			t.Errorf("the request for %s ended with %+v", path, last)
 		}
 	}

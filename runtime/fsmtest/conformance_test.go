@@ -27,7 +27,7 @@ func last(b *Harness) manager.Finished { return b.Finished[len(b.Finished)-1] }
 
 func outcome(t *testing.T, b *Harness, want message.Outcome, words string) {
 	t.Helper()
-	if f := last(b); f.Outcome != want || !strings.Contains(f.Reason, words) {
+	if f := last(b); f.Outcome != want || !strings.Contains(f.Reason.String(), words) {
 		t.Errorf("LC-13: the request ended %s (%s), want %s with %q", f.Outcome, f.Reason, want, words)
 	}
 }

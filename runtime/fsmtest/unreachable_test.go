@@ -65,7 +65,7 @@ func TestUnreachableMachineWhoseExportsAreKept(t *testing.T) {
 	if s, _ := b.Manager.Status(App, tc); s.Unreachable == nil || s.Unreachable.Withdrawn {
 		t.Errorf("%s has the status %+v", tc, s.Unreachable)
 	}
-	if last := b.Changes[len(b.Changes)-1]; last.Path != vmTC || last.Cause != "unreachable for too long: its exports are kept" {
+	if last := b.Changes[len(b.Changes)-1]; last.Path != vmTC || last.Cause.String() != "unreachable for too long: its exports are kept" {
 		t.Errorf("it is reported as %+v", last)
 	}
 	b.Boot(App, vmTC, "boot-1", j)
