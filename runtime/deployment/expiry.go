@@ -125,11 +125,11 @@ func expiryHint(source, name string) i18n.Text {
 
 // previewExpiry says in a plan how long new machines are needed, or that this time is over.
 func (f Record) previewExpiry(now time.Time) (notes []planline.Line, blockers []i18n.Text) {
-	what := i18n.Text("then roboconf clean removes them")
+	by, what := planline.ByClean, i18n.Text("then roboconf clean removes them")
 	if f.removesExpired() {
-		what = "then their manager removes them"
+		by, what = planline.ByManager, "then their manager removes them"
 	} else if f.Protected() {
-		what = "they stay until roboconf destroy, because the environment is protected"
+		by, what = planline.ByDestroy, "they stay until roboconf destroy, because the environment is protected"
 	}
 	for _, at := range f.expiries() {
 		text := at.Local().Format("2006-01-02 15:04")
@@ -138,7 +138,9 @@ func (f Record) previewExpiry(now time.Time) (notes []planline.Line, blockers []
 				"use roboconf destroy first, or change expires in the environment", text))
 			continue
 		}
-		notes = append(notes, planline.Notef("machines expire at %s; %s", text, what).About(planline.Expiry))
+		note := planline.Notef("machines expire at %s; %s", text, what).About(planline.Expiry)
+		note.RemovedBy = by
+		notes = append(notes, note)
 	}
 	return notes, blockers
 }

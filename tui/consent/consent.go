@@ -13,7 +13,6 @@ package consent
 import (
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -98,18 +97,15 @@ func (r *Review) isFirstStart() bool {
 	return r.request.Chosen && r.place.Empty && !planline.Has(r.plan.Steps, planline.Warning, planline.Refusal)
 }
 
-var clockTime = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d`)
-
 // isSeen reports whether the plan has the lines that the user accepted. The expiry of an environment counts from its
 // first push, so that time moves while the user reads the first plan.
 func (r *Review) isSeen() bool {
-	content := func(l planline.Line) string {
-		if r.place.Empty && l.Topic == planline.Expiry {
-			l.Text = l.Text.MapRaw(func(argument string) string { return clockTime.ReplaceAllString(argument, "") })
+	same := func(a, b planline.Line) bool {
+		if r.place.Empty && a.Topic == planline.Expiry && b.Topic == planline.Expiry {
+			return a.RemovedBy == b.RemovedBy
 		}
-		return l.String()
+		return a.String() == b.String()
 	}
-	same := func(a, b planline.Line) bool { return content(a) == content(b) }
 	return len(r.request.Seen) > 0 && slices.EqualFunc(r.request.Seen, r.plan.Steps, same)
 }
 

@@ -63,6 +63,7 @@ func TestEarlierAgreements(t *testing.T) {
 		"first expiry moves": {expiry, timed(planline.Expiry, "17:05"), emptyLab, true},
 		"later expiry moves": {expiry, timed(planline.Expiry, "17:05"), runningLab, false},
 		"another time moves": {Request{Seen: timed("", "17:00").Steps}, timed("", "17:05"), emptyLab, false},
+		"another remover":    {expiry, planWith(planline.Line{Topic: planline.Expiry, RemovedBy: planline.ByManager}), emptyLab, false},
 		"first start":        {chosen, plain, emptyLab, true},
 		"later start":        {chosen, plain, runningLab, false},
 		"warning":            {chosen, planWith(planline.Line{Kind: planline.Warning}), emptyLab, false},

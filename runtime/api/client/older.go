@@ -31,6 +31,10 @@ func classifyPlan(p *api.Plan) {
 	}
 	for _, text := range p.English {
 		l := planline.Line{Kind: kindOf(text), Topic: topicOf(text), Text: i18n.Raw(text)}
+		if l.Topic == planline.Expiry {
+			_, then, _ := strings.Cut(text, "; ")
+			l.RemovedBy = removers[then]
+		}
 		if l.IsStep() {
 			l.Path = strings.TrimSpace(firstPath.FindString(text))
 		}
@@ -50,6 +54,12 @@ var (
 	stepNumber = regexp.MustCompile(`^(- |\d+ [ \[])`)
 	firstPath  = regexp.MustCompile(` /[^ ,:;]+`)
 )
+
+var removers = map[string]planline.Remover{
+	"then roboconf clean removes them":                                       planline.ByClean,
+	"then their manager removes them":                                        planline.ByManager,
+	"they stay until roboconf destroy, because the environment is protected": planline.ByDestroy,
+}
 
 func kindOf(line string) planline.Kind {
 	switch {

@@ -16,6 +16,8 @@ type Line struct {
 	Topic Topic     `json:"topic,omitempty"` // noInstances, machineDiffers or expiry
 	Path  string    `json:"path,omitempty"`  // the first instance that a step concerns
 	Text  i18n.Text `json:"text"`            // the whole line, with its sign or number
+	// RemovedBy is what removes the machines after an expiry: manager, clean or destroy.
+	RemovedBy Remover `json:"removedBy,omitempty"`
 	// Columns are the parts of a row of the table of steps: number, the steps that it waits for, step, reason.
 	Columns [4]i18n.Text `json:"columns,omitzero"`
 }
@@ -42,6 +44,16 @@ const (
 	NoInstances    Topic = "noInstances"    // the files have no instance, although something runs
 	MachineDiffers Topic = "machineDiffers" // a machine keeps packages or volumes that differ from the files
 	Expiry         Topic = "expiry"         // when machines expire; that time moves until the first plan is applied
+)
+
+// Remover is what removes machines that have expired.
+type Remover string
+
+// The removers: the manager, or one of two commands.
+const (
+	ByManager Remover = "manager"
+	ByClean   Remover = "clean"
+	ByDestroy Remover = "destroy"
 )
 
 // Notef returns a line without a sign.
