@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -85,16 +86,17 @@ func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error 
 	}
 	err := confirm(ctx, f, action)
 	if question, is := err.(*api.Error); is && question.Is(api.ErrConfirm) {
-		return question.WithText("steps", removalSteps(ctx, f))
+		steps, count := removalSteps(ctx, f)
+		return question.WithText("steps", steps).With("stepCount", strconv.Itoa(count))
 	}
 	return err
 }
 
-// removalSteps returns the lines of the steps that remove an application, children first.
-func removalSteps(ctx context.Context, f deployment.Record) i18n.Text {
+// removalSteps returns the lines of the steps that remove an application, children first, and their number.
+func removalSteps(ctx context.Context, f deployment.Record) (text i18n.Text, count int) {
 	app, err := f.App(ctx)
 	if err != nil {
-		return i18n.Textf("its instances cannot be listed: %s", err)
+		return i18n.Textf("its instances cannot be listed: %s", err), 0
 	}
 	lines := []i18n.Text{i18n.Textf("%s in %s: these steps will be done:", f.Name, f.Environment)}
 	_, _, err = f.OnHost().FindManager(ctx, "", f.Reference())
@@ -112,7 +114,7 @@ func removalSteps(ctx context.Context, f deployment.Record) i18n.Text {
 	if !recipes {
 		warning = "no manager runs, so no stop or undeploy recipe does, and the disks of removed machines are lost"
 	}
-	return i18n.Join("\n  ", append(lines, warning)...)
+	return i18n.Join("\n  ", append(lines, warning)...), len(lines) - 1
 }
 
 func isProtected(ctx context.Context, f deployment.Record) bool {

@@ -59,7 +59,7 @@ var (
 	// ErrConfirm refuses to stop or destroy something in an environment. The same request passes with its name in
 	// Caller.Confirmed.
 	ErrConfirm = define("confirmation_needed", http.StatusPreconditionRequired,
-		"the name of the environment is needed", "environment", "action", "steps", "digest", "losses")
+		"the name of the environment is needed", "environment", "action", "steps", "stepCount", "digest", "losses")
 	ErrWrongName = define("wrong_confirmation", http.StatusPreconditionFailed,
 		"that is not the name of the environment", "environment")
 	// ErrLosesData refuses a plan that Approval.Upgrade does not cover.

@@ -93,6 +93,8 @@ type Instance struct {
 	Waits     []i18n.Text     `json:"waits,omitempty"`     // why it is not started
 	Output    []string        `json:"output,omitempty"`    // the last lines of the recipe that failed
 	Job       bool            `json:"job,omitempty"`       // its start recipe does its work and ends
+	// WaitsOutline is the place of each line of waits.
+	WaitsOutline []ReasonPlace `json:"waitsOutline,omitempty"`
 	// Advice are commands that give it what it waits for.
 	Advice []i18n.Text `json:"advice,omitempty"`
 	// Unknown is set while no manager hears the agent of its machine. State is then the stored one.
@@ -201,4 +203,10 @@ func (s Status) Settled() bool {
 	}
 	started, all := s.Started()
 	return started == all && !slices.ContainsFunc(s.Instances, func(i Instance) bool { return i.UpdateFailed })
+}
+
+// ReasonPlace is the place of a reason in a tree of reasons.
+type ReasonPlace struct {
+	Depth int    `json:"depth,omitempty"` // from 0
+	Path  string `json:"path,omitempty"`  // the instance whose state the deeper reasons explain
 }

@@ -48,7 +48,7 @@ func (f Record) instances(g *model.Graph, list []manager.Status) []api.Instance 
 	out, present := make([]api.Instance, len(list)), explain.At(time.Now(), g, list)
 	for i, s := range list {
 		if out[i] = f.instance(present, s); g != nil && s.State.Waits() {
-			out[i].Waits = reasonsOf(present.Why(s.Path))
+			out[i].Waits, out[i].WaitsOutline = reasonsOf(present.Why(s.Path))
 		}
 	}
 	return out

@@ -47,7 +47,7 @@ func (f Record) explain(app managerd.App, path string) (api.Explanation, error) 
 		return e, nil
 	}
 	answer := present.Why(path)
-	e.Reasons = reasonsOf(answer)
+	e.Reasons, _ = reasonsOf(answer)
 	for _, a := range answer.Advice {
 		e.Advice = append(e.Advice, a.Words())
 	}
@@ -55,11 +55,12 @@ func (f Record) explain(app managerd.App, path string) (api.Explanation, error) 
 }
 
 // reasonsOf returns the lines of an answer without its advice.
-func reasonsOf(a explain.Answer) (texts []i18n.Text) {
+func reasonsOf(a explain.Answer) (texts []i18n.Text, outline []api.ReasonPlace) {
 	for _, line := range (explain.Answer{Reasons: a.Reasons}).Outline() {
 		texts = append(texts, line.Words)
+		outline = append(outline, api.ReasonPlace{Depth: line.Depth, Path: line.Explains})
 	}
-	return texts
+	return texts, outline
 }
 
 // NoInstance returns the error for a path without an instance.

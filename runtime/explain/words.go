@@ -154,6 +154,8 @@ type Line struct {
 	Failed string
 	Path   string // of the instance that a reason is about; "" for advice
 	Depth  int    // of a reason, from 0
+	// Explains is Path if the line is about the state of that instance, and deeper lines give the reasons.
+	Explains string
 }
 
 // Lines returns the answer as text: the reasons, indented below the reasons that they cause, then the advice.
@@ -178,6 +180,9 @@ func (a Answer) Outline() (lines []Line) {
 func (r Reason) lines(lines []Line, depth int) []Line {
 	line := newLine(strings.Repeat("  ", depth), r)
 	line.Path, line.Depth = r.Path, depth
+	if len(r.Behind) > 0 && r.Code != Failed && r.Code != MachineSilent && r.Code != SetupFailed {
+		line.Explains = r.Path
+	}
 	if r.Fail != nil {
 		line.Failed = r.Path
 	}

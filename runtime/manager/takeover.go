@@ -91,11 +91,11 @@ func (m *Manager) noteUnknown(a *app, what i18n.Text) {
 // holdAutomation keeps rules and jobs from acting on a model that may be out of date.
 func (m *Manager) holdAutomation(a *app) {
 	if a.auto.Freeze() {
-		m.do(TakeoverNote{a.name, "the rules are frozen until roboconf do thaw rules"})
+		m.do(TakeoverNote{a.name, i18n.Textf("the rules are frozen until %s", "roboconf do thaw rules")})
 	}
 	if a.auto.HasActiveJobs() {
 		_ = m.automate(a, SetJob{Suspend: true}) // only a name can be wrong
-		m.do(TakeoverNote{a.name, "the jobs are suspended until roboconf do resume jobs"})
+		m.do(TakeoverNote{a.name, i18n.Textf("the jobs are suspended until %s", "roboconf do resume jobs")})
 	}
 	for _, ended := range a.auto.DropCommands(a.name, m.now) {
 		m.do(ended)

@@ -31,7 +31,7 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 		known := m.targets[t.ID]
 		if known != nil && known.Creator.Name != op.ID.Name || seen[t.ID] {
 			errs = append(errs, i18n.Errorf("define the target %s: a target with that id exists already "+
-				"(REC_TARGET_CONFLICTING_ID); choose another id", t.ID))
+				"(%s); choose another id", t.ID, "REC_TARGET_CONFLICTING_ID"))
 		}
 		seen[t.ID] = true
 	}

@@ -151,7 +151,7 @@ func loadError(err error, language diag.Language) error {
 		return &statusError{errors.New(strings.Join(lines, "\n")), badTemplate, lines[1:]}
 	case errors.Is(err, template.ErrKnown):
 		return nameTaken.wrap(template.ErrKnown)
-	case strings.Contains(err.Error(), "(REC_TARGET_CONFLICTING_ID)"):
+	case strings.Contains(err.Error(), string(diag.RecTargetConflictingID)):
 		return targetConflict.wrap(err)
 	case errors.As(err, new(*fs.PathError)):
 		return notStored.wrap(err)

@@ -2,12 +2,12 @@ package scenario
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/roboconf/workbench/internal/codec/phrase"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/textfile"
 )
 
@@ -20,13 +20,19 @@ type Error struct {
 	Line, Column int // from 1; the column counts characters
 	Message      string
 
+	text  i18n.Text
 	cause error // the *phrase.Mistake of a step; nil for other lines
 }
 
-// Error returns file:line:column and the message.
-func (e *Error) Error() string {
-	return fmt.Sprintf("%s:%d:%d: %s", e.File, e.Line, e.Column, e.Message)
+func (e *Error) Error() string { return e.Words().String() }
+
+// Words returns file:line:column and the message.
+func (e *Error) Words() i18n.Text {
+	return i18n.Textf("%s:%d:%d: %s", e.File, e.Line, e.Column, e.Reason())
 }
+
+// Reason returns the message.
+func (e *Error) Reason() i18n.Text { return i18n.Merge(e.Message, e.text) }
 
 // Unwrap returns the mistake in a step; nil for other lines.
 func (e *Error) Unwrap() error { return e.cause }
@@ -92,14 +98,14 @@ func newLine(file string, number int, text string) line {
 	return line{file, number, text}
 }
 
-func (l line) errorAt(offset int, message string) *Error {
-	return &Error{l.file, l.number, utf8.RuneCountInString(l.text[:offset]) + 1, message, nil}
+func (l line) errorAt(offset int, message i18n.Text) *Error {
+	return &Error{l.file, l.number, utf8.RuneCountInString(l.text[:offset]) + 1, message.String(), message, nil}
 }
 
 func (l line) step() (Step, error) {
 	step, err := readStep(l.text)
 	if invalid := (*phrase.Mistake)(nil); errors.As(err, &invalid) {
-		located := l.errorAt(invalid.Offset, invalid.Message.String())
+		located := l.errorAt(invalid.Offset, invalid.Message)
 		located.cause = invalid
 		return nil, located
 	}

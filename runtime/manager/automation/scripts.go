@@ -172,8 +172,8 @@ func (x *Engine) setScripts(list []model.Script) {
 			delete(x.rules.Accepted, name)
 			delete(x.rules.Growth, name)
 			delete(x.rules.Scaling, name)
-			const text = "rule %s was rewritten and only observes (roboconf do accept rules %s)"
-			x.Host.Emit(Alarm{App: x.App, Text: i18n.Textf(text, name, name)})
+			const text = "rule %s was rewritten and only observes (%s)"
+			x.Host.Emit(Alarm{App: x.App, Text: i18n.Textf(text, name, "roboconf do accept rules "+name)})
 		}
 	}
 	x.forgetRemoved()

@@ -177,7 +177,7 @@ func (g *Growth) hold() Hold {
 const notStarted = "what it added is not started yet"
 
 func stoppedText(name string, reason i18n.Text) i18n.Text {
-	return i18n.Textf("rule %s adds no more: %s (roboconf do continue rules %s)", name, reason, name)
+	return i18n.Textf("rule %s adds no more: %s (%s)", name, reason, "roboconf do continue rules "+name)
 }
 
 // judgeGrowth takes an event of a rule that adds instances. It returns the text of an alarm if the rule stops now.

@@ -2,6 +2,7 @@ package azure
 
 import (
 	"cmp"
+	"errors"
 	"strconv"
 	"strings"
 
@@ -90,9 +91,9 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		s.systemGB = r.Int(keySystemSize, 1)
 	}
 	var err error
-	if s.firewall, err = cloud.FirewallOf(properties); err != nil {
-		key, reason, _ := strings.Cut(err.Error(), " ")
-		r.Wrong(key, reason)
+	s.firewall, err = cloud.FirewallOf(properties)
+	if wrong, is := errors.AsType[*cloud.PropertyError](err); is {
+		r.Wrong(wrong.Key, wrong.Err.Error())
 	}
 	// A network made for the deployment has no other way out, and the manager is outside unless the user says otherwise.
 	s.public = s.public || s.vnet == "" || s.firewall.SSH && r.Text(keyPublic) == ""

@@ -47,14 +47,26 @@ func FirewallOf(properties map[string]string) (Firewall, error) {
 	f := Firewall{SSH: target.OverSSH(properties)}
 	var err error
 	if f.Allow, err = targetkeys.ParseAllow(properties[target.AllowKey]); err != nil {
-		return f, i18n.Errorf("%s %w", target.AllowKey, err)
+		return f, &PropertyError{target.AllowKey, err}
 	}
 	ports, err := model.OpenPorts(properties[target.PortsKey])
 	if err != nil {
-		return f, i18n.Errorf("%s %w", target.PortsKey, err)
+		return f, &PropertyError{target.PortsKey, err}
 	}
 	for _, p := range ports {
 		f.Ports = append(f.Ports, Port{p.Machine, p.Protocol})
 	}
 	return f, nil
 }
+
+// PropertyError is the error of FirewallOf.
+type PropertyError struct {
+	Key string
+	Err error // its text follows the key
+}
+
+func (e *PropertyError) Error() string { return e.Words().String() }
+func (e *PropertyError) Unwrap() error { return e.Err }
+
+// Words returns the key and the reason.
+func (e *PropertyError) Words() i18n.Text { return i18n.Textf("%s %w", e.Key, e.Err) }

@@ -7,6 +7,7 @@ package openstack
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -126,9 +127,9 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 	}
 	s.allocate = s.allocate || s.ssh && r.Text(keyAllocate) == ""
 	var err error
-	if s.firewall, err = cloud.FirewallOf(properties); err != nil && s.ssh {
-		key, text, _ := strings.Cut(err.Error(), " ")
-		r.Wrong(key, text)
+	s.firewall, err = cloud.FirewallOf(properties)
+	if wrong, is := errors.AsType[*cloud.PropertyError](err); is && s.ssh {
+		r.Wrong(wrong.Key, wrong.Err.Error())
 	}
 	return s, r
 }

@@ -100,9 +100,8 @@ func (c *connection) checkPassword(ctx context.Context, password string) error {
 	}
 	check := shellword.Remote("sh", "-c", staysAccount+" ||\nexec sudo -k -S -p '' true")
 	_, err := c.run(ctx, check, strings.NewReader(password+"\n"))
-	if errors.As(err, new(*ssh.ExitError)) {
-		_, reason, _ := strings.Cut(err.Error(), ": ")
-		err = i18n.Errorf("%w: %s", errPassword, reason)
+	if failed, is := errors.AsType[*commandError](err); is && errors.As(err, new(*ssh.ExitError)) {
+		err = i18n.Errorf("%w: %s", errPassword, failed.output)
 	} else if err != nil {
 		return err
 	}

@@ -165,10 +165,20 @@ func (c *connection) run(ctx context.Context, command string, in io.Reader) (str
 		return "", i18n.Errorf("%w: %w", errLost, err)
 	}
 	if err != nil {
-		return "", i18n.Errorf("%w: %s", err, lastLine(complaints.String()))
+		return "", &commandError{err, lastLine(complaints.String())}
 	}
 	return out.String(), nil
 }
+
+// commandError is the failure of a command, with the last line of its error output.
+type commandError struct {
+	err    error
+	output string
+}
+
+func (e *commandError) Error() string    { return e.Words().String() }
+func (e *commandError) Unwrap() error    { return e.err }
+func (e *commandError) Words() i18n.Text { return i18n.Textf("%w: %s", e.err, e.output) }
 
 var (
 	errLost      = i18n.Errorf("the connection to the host was lost")

@@ -72,7 +72,7 @@ func (c Selector) Apply(flags ...string) string {
 }
 
 // Complete names the deployment in the operations that a finished text of the manager advises.
-// Commands are the same in all languages.
+// Those commands are arguments of its texts, so no translation changes them.
 func (c Selector) Complete(text string) string {
 	return strings.ReplaceAll(text, "roboconf do ", c.CommandWith("do", ""))
 }

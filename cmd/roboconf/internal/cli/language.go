@@ -48,6 +48,6 @@ func languageOf(env func(string) string) diag.Language {
 // AddLanguage adds the flag --lang to a command and its subcommands.
 func AddLanguage(cmd *cobra.Command, s Streams) {
 	to := cmp.Or(s.lang, new(languageFlag))
-	cmd.PersistentFlags().Var(to, "lang", "language of findings and explanations (default: from LC_ALL, LC_MESSAGES, LANG)")
+	cmd.PersistentFlags().Var(to, "lang", "language of messages; help stays English (default: from LC_ALL, LC_MESSAGES, LANG)")
 	CompleteWords(cmd, "lang", "en\tEnglish", "fr\tfrançais")
 }

@@ -3,6 +3,8 @@ package reach
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -62,9 +64,10 @@ func AnswerQuestions(cmd *cobra.Command, s cli.Streams, c *client.Client) {
 		if terminal == nil {
 			return "", i18n.Errorf("%w; if that is right, add --confirm %s", question, shellword.Join(environment))
 		}
-		for line := range strings.Lines(s.Text(api.ArgText(question, "steps"))) {
-			if step, is := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "  - "); is {
-				line = "  " + s.ErrStyles().Sign(theme.Severe, "- "+step)
+		count, _ := strconv.Atoi(api.Arg(question, "stepCount")) // older managers do not send it
+		for n, line := range slices.Collect(strings.Lines(s.Text(api.ArgText(question, "steps")))) {
+			if n > 0 && n <= count { // the steps follow a heading
+				line = "  " + s.ErrStyles().Sign(theme.Severe, strings.TrimSpace(line))
 			}
 			s.Say("%s", strings.TrimSuffix(line, "\n"))
 		}

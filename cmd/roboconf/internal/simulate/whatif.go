@@ -41,8 +41,7 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			}
 			change, err := scenario.Parse("", strings.Join(args[1:], " "))
 			if invalid, ok := errors.AsType[*scenario.Error](err); ok {
-				reason := i18n.Merge(invalid.Message, i18n.FromError(invalid.Unwrap()))
-				return i18n.Errorf("%s: %s", strings.Join(args[1:], " "), reason)
+				return i18n.Errorf("%s: %s", strings.Join(args[1:], " "), invalid.Reason())
 			}
 			outcome, started, err := try(cmd.Context(), s, h, args[0], seed, change)
 			if err != nil {

@@ -247,18 +247,18 @@ func (w *writer) toldFor(e feed.Event) string {
 	if e.Failure == nil || !e.Failure.OfMachine() {
 		return ""
 	}
-	reason := withoutPath(e.Failure.Message, e.Path)
+	reason := withoutPath(e.Failure.Reason(), e.Path)
 	first := w.reasons[reason]
 	w.reasons[reason] = cmp.Or(first, e.Path)
 	return first
 }
 
-// tries matches the parts of a failure that differ between tries: their count, and the UUID of a request.
-var tries = regexp.MustCompile(`gave up after \d+ tr(y|ies): |[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
+// requestID matches the UUID of a request, which differs between tries.
+var requestID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`)
 
 // withoutPath returns the reason in the text of a failure, for comparisons with that of another machine or try.
-func withoutPath(failure, path string) string {
-	return tries.ReplaceAllString(strings.ReplaceAll(failure, path, ""), "")
+func withoutPath(failure i18n.Text, path string) string {
+	return requestID.ReplaceAllString(strings.ReplaceAll(withoutOlderTries(failure.Stage()).String(), path, ""), "")
 }
 
 // failureOf returns what the failure of an event adds to its cause; "" for nothing.
@@ -311,7 +311,7 @@ func (w *writer) stuck(st api.Status) {
 			last = append(last, display.NotStarted(w.of, i))
 			continue
 		}
-		i.Waits = briefly(i.Waits, list)
+		i.Waits = briefly(i, list)
 		texts = append(texts, display.NotStarted(w.of, i))
 	}
 	texts = append(texts, display.TroubleText(st, w.of, true))
@@ -320,7 +320,7 @@ func (w *writer) stuck(st api.Status) {
 
 // failedMachines tells the failure that several machines share once. rest has neither them nor what is on them.
 func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance) {
-	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem.String(), i.Path) }
+	reason := func(i api.Instance) string { return i.State.Word() + withoutPath(i.Problem, i.Path) }
 	sharing := map[string][]string{}
 	for _, i := range list {
 		if i.Machine && i.Problem != "" {
@@ -343,19 +343,21 @@ func failedMachines(list []api.Instance) (texts []i18n.Text, rest []api.Instance
 }
 
 // briefly removes reasons that the list already gives for another instance.
-func briefly(reasons []i18n.Text, list []api.Instance) (brief []i18n.Text) {
+func briefly(of api.Instance, list []api.Instance) (brief []i18n.Text) {
+	outline := of.WaitsOutline
+	if len(outline) != len(of.Waits) {
+		outline = olderOutline(of.Waits, list)
+	}
 	below := -1 // depth of the reason whose subreasons are removed
-	for _, r := range reasons {
-		text := strings.TrimLeft(r.String(), " ")
-		depth := len(r.String()) - len(text)
-		if below >= 0 && depth > below {
+	for n, r := range outline {
+		if below >= 0 && r.Depth > below {
 			continue
 		}
 		below = -1
-		if depth > 0 && slices.ContainsFunc(list, func(i api.Instance) bool { return strings.HasPrefix(text, i.Path+" ") }) {
-			below = depth
+		if r.Depth > 0 && slices.ContainsFunc(list, func(i api.Instance) bool { return i.Path == r.Path }) {
+			below = r.Depth
 		}
-		brief = append(brief, r)
+		brief = append(brief, of.Waits[n])
 	}
 	return brief
 }

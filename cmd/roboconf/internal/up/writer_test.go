@@ -111,3 +111,18 @@ func TestAlarmIsShown(t *testing.T) {
 		t.Errorf("the timeline gets %+v, %v", entry, shown)
 	}
 }
+
+func TestRepeatedReasonsAreFoundWithoutTheirWording(t *testing.T) {
+	i := api.Instance{
+		Waits:        []i18n.Text{"a", "b", "c", "d"},
+		WaitsOutline: []api.ReasonPlace{{Path: "/api"}, {Depth: 1, Path: "/db"}, {Depth: 2, Path: "/db"}, {Path: "/api"}},
+	}
+	if got := i18n.Join("", briefly(i, []api.Instance{{Path: "/api"}, {Path: "/db"}})...).String(); got != "abd" {
+		t.Errorf("the reasons are %q", got)
+	}
+	for _, failure := range []i18n.Text{i18n.Join("", i18n.Aside("again: "), "full"), i18n.Raw("gave up after 2 tries: full")} {
+		if got := withoutPath(failure, "/vm"); got != "full" {
+			t.Errorf("the reason is %q", got)
+		}
+	}
+}
