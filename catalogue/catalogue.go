@@ -92,7 +92,8 @@ func fetchBuiltin(ref Ref) (*Package, error) {
 			alike = near.Names(ref.Location, packages.ServiceFacets)
 		}
 		if len(alike) > 0 {
-			return nil, i18n.Errorf("the program has no package %s; did you mean %s?", ref.Location, strings.Join(alike, " or "))
+			return nil, i18n.Errorf("the program has no package %s; did you mean %s?", ref.Location,
+				i18n.Join(" or ", i18n.RawAll(alike)...))
 		}
 		return nil, i18n.Errorf("the program has no package %s; it has %s. For a folder, write ./%[1]s",
 			ref.Location, strings.Join(names, ", "))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -91,8 +90,10 @@ type otherVersion struct {
 	has packages.Manifest
 }
 
-func (e otherVersion) Error() string {
-	return fmt.Sprintf("the tag %s has version %s of %s", e.tag, e.has.Version, e.has.Name)
+func (e otherVersion) Error() string { return e.Words().String() }
+
+func (e otherVersion) Words() i18n.Text {
+	return i18n.Textf("the tag %s has version %s of %s", e.tag, e.has.Version, e.has.Name)
 }
 
 // blob is a file of a commit.

@@ -62,13 +62,16 @@ type BuildSecret struct{ File, Value string }
 
 // BuildError is a build that the builder began and did not finish.
 type BuildError struct {
-	Line   int      // of the Dockerfile; 0 if it is not known
-	Reason string   // one sentence
-	Output []string // the last lines
+	Line   int       // of the Dockerfile; 0 if it is not known
+	Reason i18n.Text // one sentence
+	Output []string  // the last lines
 }
 
-func (e *BuildError) Error() string {
-	return strings.Join(append([]string{e.Reason}, e.Output...), "\n  | ")
+func (e *BuildError) Error() string { return e.Words().String() }
+
+// Words returns the reason and the output.
+func (e *BuildError) Words() i18n.Text {
+	return i18n.Textf("%s%s", e.Reason, strings.Join(append([]string{""}, e.Output...), "\n  | "))
 }
 
 // builderKind is the program that builds.

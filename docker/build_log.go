@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 const (
@@ -229,9 +230,9 @@ func (l *buildLog) failure() *BuildError {
 	e := &BuildError{Reason: "the build failed", Output: l.last}
 	if s := l.failed; s != nil && s.base != "" {
 		e.Line, e.Output = s.line, s.output
-		e.Reason = "the base image " + s.base + " could not be pulled; check its name, the network and docker login"
+		e.Reason = i18n.Textf("the base image %s could not be pulled; check its name, the network and docker login", s.base)
 	} else if s != nil {
-		e.Line, e.Output, e.Reason = s.line, s.output, "the step "+s.name+" failed"
+		e.Line, e.Output, e.Reason = s.line, s.output, i18n.Textf("the step %s failed", s.name)
 		if s.errors != nil {
 			e.Output = slices.Concat(s.errors, []string{"..."}, s.output)
 		}
@@ -241,7 +242,7 @@ func (l *buildLog) failure() *BuildError {
 			e.Line, _ = strconv.Atoi(found[1])
 		} else if found := parseError.FindStringSubmatch(line); found != nil {
 			e.Line, _ = strconv.Atoi(found[1])
-			e.Reason, e.Output = found[2], nil
+			e.Reason, e.Output = i18n.Raw(found[2]), nil
 		}
 	}
 	return e

@@ -35,7 +35,7 @@ func (b *Builder) buildByProgram(ctx context.Context, q Build, tag string, log *
 			q.Program, home, image.KeyBuildBuilder)
 	}
 	if failed, is := errors.AsType[*BuildError](err); is {
-		failed.Line, failed.Reason = 0, q.Program+" failed"
+		failed.Line, failed.Reason = 0, i18n.Textf("%s failed", q.Program)
 	}
 	return err
 }

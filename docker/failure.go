@@ -84,7 +84,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 
 // Classify returns an error of the engine with its class.
 func Classify(op i18n.Text, s target.Spec, err error) *target.Error {
-	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
+	e := &target.Error{Op: i18n.Key(op), Action: op, Target: Name, Scope: s.Key.Scope, Err: shorten(err)}
 	for _, w := range said {
 		if strings.Contains(strings.ToLower(err.Error()), w.words) {
 			e.Class, e.Retry, e.Fix = w.class, w.retry, w.advice

@@ -85,7 +85,8 @@ func (h *Handler) Leftovers(
 // Remove implements target.Cleaner. What a service uses again stays.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
 	spec := target.Spec{Properties: properties}
-	return h.call(ctx, i18n.Textf("remove the %s %s", l.Kind, l.ID), spec, func(ctx context.Context, s session) error {
+	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
+	return h.call(ctx, op, spec, func(ctx context.Context, s session) error {
 		all, err := s.leftovers(ctx)
 		for _, now := range all {
 			if now.Kind == l.Kind && now.ID == l.ID && now.Key == l.Key {

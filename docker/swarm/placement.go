@@ -28,7 +28,7 @@ type inventory struct {
 type node struct {
 	swarm.Node
 	free    swarm.Resources
-	ports   map[string]string // who has each, by portName
+	ports   map[string]i18n.Text // who has each, by portName
 	volumes int
 }
 
@@ -47,7 +47,7 @@ func newInventory(
 ) inventory {
 	inv := inventory{services: services, records: records, tasks: map[string][]swarm.Task{}}
 	for _, n := range nodes {
-		inv.nodes = append(inv.nodes, &node{Node: n, free: n.Description.Resources, ports: map[string]string{}})
+		inv.nodes = append(inv.nodes, &node{Node: n, free: n.Description.Resources, ports: map[string]i18n.Text{}})
 	}
 	slices.SortFunc(inv.nodes, func(a, b *node) int { return strings.Compare(a.name()+" "+a.ID, b.name()+" "+b.ID) })
 	for _, t := range tasks {
@@ -66,7 +66,7 @@ func newInventory(
 
 // count takes what a service uses from its nodes.
 func (inv inventory) count(service swarm.Service) {
-	user, ports := "the service "+service.Spec.Name, valueOf(service.Spec.EndpointSpec).Ports
+	user, ports := i18n.Textf("the service %s", service.Spec.Name), valueOf(service.Spec.EndpointSpec).Ports
 	reserved := valueOf(valueOf(service.Spec.TaskTemplate.Resources).Reservations)
 	for _, p := range service.Endpoint.Ports {
 		if p.PublishMode != swarm.PortConfigPublishModeHost { // the routing mesh has it on every node
@@ -96,7 +96,7 @@ func (inv inventory) node(id string) *node {
 
 func portName(p swarm.PortConfig) string { return fmt.Sprintf("%d/%s", p.PublishedPort, p.Protocol) }
 
-func (n *node) take(user string, reserved swarm.Resources, ports []swarm.PortConfig) {
+func (n *node) take(user i18n.Text, reserved swarm.Resources, ports []swarm.PortConfig) {
 	n.free.NanoCPUs -= reserved.NanoCPUs
 	n.free.MemoryBytes -= reserved.MemoryBytes
 	for _, p := range ports {
@@ -105,14 +105,14 @@ func (n *node) take(user string, reserved swarm.Resources, ports []swarm.PortCon
 }
 
 // unavailability returns the state of a node that gets no tasks; "" for other nodes.
-func unavailability(n swarm.Node) string {
+func unavailability(n swarm.Node) i18n.Text {
 	switch {
 	case n.Status.State != swarm.NodeStateReady:
-		return "down"
+		return "[[node]]down"
 	case n.Spec.Availability == swarm.NodeAvailabilityDrain:
-		return "drained"
+		return "[[node]]drained"
 	case n.Spec.Availability == swarm.NodeAvailabilityPause:
-		return "paused"
+		return "[[node]]paused"
 	}
 	return ""
 }
@@ -135,10 +135,10 @@ func (n *node) meets(c targetkeys.Constraint) bool {
 }
 
 // obstacle returns why a node cannot run a machine, to follow its name; "" if it can.
-func (n *node) obstacle(s settings) string {
+func (n *node) obstacle(s settings) i18n.Text {
 	for _, text := range s.constraints {
 		if c, _ := targetkeys.ParseConstraint(text); !n.meets(c) { // read has checked it
-			return "does not meet " + text
+			return i18n.Textf("does not meet %s", text)
 		}
 	}
 	isDriver := func(p swarm.PluginDescription) bool {
@@ -146,21 +146,21 @@ func (n *node) obstacle(s settings) string {
 	}
 	switch need := s.reservation(); {
 	case unavailability(n.Node) != "":
-		return "is " + unavailability(n.Node)
+		return i18n.Textf("is %s", unavailability(n.Node))
 	case n.Description.Platform.OS != "linux":
 		return "does not run Linux"
 	case len(s.Volumes) > 0 && s.driver.Name != "local" && !slices.ContainsFunc(n.Description.Engine.Plugins, isDriver):
-		return "lacks the volume driver " + s.driver.Name
+		return i18n.Textf("lacks the volume driver %s", s.driver.Name)
 	case need.MemoryBytes > max(n.free.MemoryBytes, 0):
-		return fmt.Sprintf("has %s left for %s = %s",
+		return i18n.Textf("has %s left for %s = %s",
 			formatMemory(n.free.MemoryBytes), cluster.MemoryKey, formatMemory(need.MemoryBytes))
 	case need.NanoCPUs > max(n.free.NanoCPUs, 0):
-		return fmt.Sprintf("has %s left for %s = %s",
+		return i18n.Textf("has %s left for %s = %s",
 			formatCPUs(n.free.NanoCPUs), cluster.CPUsKey, formatCPUs(need.NanoCPUs))
 	}
 	for _, p := range s.ports() {
 		if user := n.ports[portName(p)]; user != "" && p.PublishedPort != 0 {
-			return fmt.Sprintf("has given the port %s to %s", portName(p), user)
+			return i18n.Textf("has given the port %s to %s", portName(p), user)
 		}
 	}
 	return ""
@@ -205,19 +205,19 @@ func (inv inventory) place(s settings) (*node, error) {
 		return nil, i18n.Errorf("its volumes are on the node %s, which %s", pinned.name(), pinned.obstacle(s))
 	}
 	var suitable []*node
-	var obstacles []string
+	var obstacles []i18n.Text
 	for _, n := range inv.nodes {
 		if text := n.obstacle(s); text == "" {
 			suitable = append(suitable, n)
 		} else {
-			obstacles = append(obstacles, n.name()+" "+text)
+			obstacles = append(obstacles, i18n.Textf("%s %s", n.name(), text))
 		}
 	}
 	if more := len(obstacles) - shownNodes; more > 0 {
-		obstacles = append(obstacles[:shownNodes], fmt.Sprintf("and %d more", more))
+		obstacles = append(obstacles[:shownNodes], i18n.Textf("and %d more", more))
 	}
 	if suitable == nil {
-		return nil, i18n.Errorf("no node can run it: %s", strings.Join(obstacles, "; "))
+		return nil, i18n.Errorf("no node can run it: %s", i18n.Join("; ", obstacles...))
 	}
 	best := cmp.Or(pinned, slices.MinFunc(suitable, func(a, b *node) int {
 		return cmp.Or(cmp.Compare(a.volumes, b.volumes), cmp.Compare(b.free.MemoryBytes, a.free.MemoryBytes))
@@ -225,7 +225,7 @@ func (inv inventory) place(s settings) (*node, error) {
 	if pinned == nil {
 		best.volumes += len(s.Volumes)
 	}
-	best.take(s.spec.Key.Scope, s.reservation(), s.ports())
+	best.take(i18n.Raw(s.spec.Key.Scope), s.reservation(), s.ports())
 	return best, nil
 }
 

@@ -115,9 +115,9 @@ func (s session) reviewPlace(ctx context.Context, inv inventory) (notes []i18n.T
 	if err != nil || len(s.Volumes) == 0 {
 		return nil, err
 	}
-	where := n.name()
+	where := i18n.Raw(n.name())
 	if !certain { // machines are created in any order
-		where = "probably " + where
+		where = i18n.Textf("probably %s", where)
 	}
 	notes = append(notes, i18n.Textf("warning: %s stays on the node of its volumes, %s, and waits while that is "+
 		"drained or down", s.spec.Key.Scope, where))

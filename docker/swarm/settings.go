@@ -16,6 +16,7 @@ import (
 	"github.com/moby/moby/api/types/swarm"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cloud"
@@ -99,7 +100,7 @@ func read(spec target.Spec) (s settings, err error) {
 	s, r := parse(spec.Properties)
 	s.spec = spec
 	s.Workload, err = cluster.WorkloadOf(spec)
-	switch err = cmp.Or(r.Err("read the target of", spec.Key.Scope), err); {
+	switch err = cmp.Or(r.Err(i18n.Key("read the target of"), spec.Key.Scope), err); {
 	case err != nil:
 	case strings.Count(spec.Key.Scope, "/") > 1:
 		err = refuse(target.Invalid, "a swarm cannot run a machine inside another one")

@@ -158,7 +158,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 			e.Class, e.Retry = target.Conflict, true
 		}
 	}
-	e.Op, e.Target, e.Scope = i18n.Key(op), Name, s.Key.Scope
+	e.Op, e.Action, e.Target, e.Scope = i18n.Key(op), op, Name, s.Key.Scope
 	return e
 }
 

@@ -118,8 +118,9 @@ func nothingToConvert(root string) error {
 	case len(projects) > 0:
 		advice = i18n.Textf("name the folder of a project: %s", strings.Join(projects[:min(len(projects), mostCandidates)], ", "))
 	}
+	folder := i18n.Raw(root)
 	if root == "." {
-		root = "this folder"
+		folder = "this folder"
 	}
 	var languages []string
 	for _, l := range all.Languages() {
@@ -128,5 +129,5 @@ func nothingToConvert(root string) error {
 		}
 	}
 	return i18n.Errorf("%s has no program: no Compose file, Dockerfile or Procfile, and no manifest of %s that git sees; %s",
-		root, strings.Join(languages, ", "), advice)
+		folder, strings.Join(languages, ", "), advice)
 }

@@ -41,12 +41,12 @@ func (j *job) chooseBases(ctx context.Context) error {
 		}
 		name, has, err := j.prepareFallback(ctx, b)
 		if err != nil {
-			reason := fmt.Sprintf("no registry answers for %s, and its fallback failed: %v", b.Image, err)
+			reason := i18n.Textf("no registry answers for %s, and its fallback failed: %v", b.Image, err)
 			return &docker.BuildError{Line: b.Line, Reason: reason}
 		}
 		replaced[b.Line] = name
-		what := fmt.Sprintf("%s in place of %s, because no registry answers", has, b.Image)
-		j.notes = append(j.notes, j.label+" is built on "+what)
+		what := i18n.Textf("%s in place of %s, because no registry answers", has, b.Image)
+		j.notes = append(j.notes, j.label+" is built on "+what.String())
 		j.hints = append(j.hints, i18n.Textf("the build ran on the fallback, %s", what))
 	}
 	j.Text = dockerfile.WithBases(j.Text, replaced)
@@ -71,8 +71,8 @@ func (j *job) pullBase(ctx context.Context, b dockerfile.Base) (there bool, err 
 	if err == nil || ctx.Err() != nil {
 		return err == nil, err
 	} else if docker.RegistryRefused(err) {
-		reason := "the registry does not have the base image %s, or refuses it; check its version, and docker login"
-		return false, &docker.BuildError{Line: b.Line, Reason: fmt.Sprintf(reason, b.Image), Output: []string{err.Error()}}
+		const reason = "the registry does not have the base image %s, or refuses it; check its version, and docker login"
+		return false, &docker.BuildError{Line: b.Line, Reason: i18n.Textf(reason, b.Image), Output: []string{err.Error()}}
 	}
 	j.progress(i18n.FromError(err))
 	if err := os.MkdirAll(filepath.Dir(mark), 0o700); err != nil {

@@ -102,7 +102,7 @@ func readText(name string) (string, error) {
 }
 
 // missing says that a file does not exist, and offers a sample of it.
-func (p *project) missing(file string) string {
+func (p *project) missing(file string) i18n.Text {
 	dir, name := filepath.Split(file)
 	extension := filepath.Ext(name)
 	for _, word := range []string{"example", "sample", "template", "dist", "default", "defaults", "tpl"} {
@@ -111,12 +111,12 @@ func (p *project) missing(file string) string {
 			strings.TrimPrefix(name, ".") + "." + word, strings.TrimSuffix(name, extension) + "." + word + extension,
 		} {
 			if info, err := os.Stat(dir + sample); err == nil && !info.IsDir() {
-				return fmt.Sprintf("%s does not exist; begin with the sample of the project: %s", p.shown(file),
+				return i18n.Textf("%s does not exist; begin with the sample of the project: %s", p.shown(file),
 					shellword.Join("cp", p.shown(dir+sample), p.shown(file)))
 			}
 		}
 	}
-	return p.shown(file) + " does not exist; create it"
+	return i18n.Textf("%s does not exist; create it", p.shown(file))
 }
 
 // mostIgnored is how many files a note names.

@@ -121,7 +121,7 @@ func (c *component) interpolate(key, text string) string {
 	return out
 }
 
-func (p *project) whereToSet() string {
+func (p *project) whereToSet() i18n.Text {
 	if p.Environment != "" {
 		return "export it, because an environment does not read " + dotenvFile
 	}

@@ -225,9 +225,9 @@ func read(dir, name string) (config.Environment, error) {
 	}
 	e, err := config.ReadEnvironment(os.DirFS(cmp.Or(dir, ".")), name)
 	if errors.Is(err, fs.ErrNotExist) {
-		known := "there is none"
+		known := i18n.Text("there is none")
 		if list := List(dir); list != nil {
-			known = "there are " + strings.Join(list, ", ")
+			known = i18n.Textf("there are %s", strings.Join(list, ", "))
 		}
 		return e, i18n.Errorf("find %s in %s: %w; %s", config.Path(config.Environments, name), dir, ErrNone, known)
 	}
@@ -238,7 +238,7 @@ func read(dir, name string) (config.Environment, error) {
 }
 
 // ElsewhereHint names the environments of a folder whose deployments this host does not know; "" if there are none.
-func ElsewhereHint(dir string) string {
+func ElsewhereHint(dir string) i18n.Text {
 	var flags []string
 	for _, name := range List(dir) {
 		if e, err := Open(dir, name); err == nil && e.Manager != (Host{}) {
@@ -248,5 +248,5 @@ func ElsewhereHint(dir string) string {
 	if flags == nil {
 		return ""
 	}
-	return "; to ask a manager elsewhere, add " + strings.Join(flags, " or ")
+	return i18n.Textf("; to ask a manager elsewhere, add %s", i18n.Join(" or ", i18n.RawAll(flags)...))
 }

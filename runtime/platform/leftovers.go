@@ -49,7 +49,8 @@ func (d Deployment) RemoveLeftovers(ctx context.Context, c target.Cleaner, prope
 		case err != nil && (over || !target.MayRetry(err)):
 			return err
 		case over:
-			return i18n.Errorf("remove the %s %s: it is still there after %s", left[0].Kind, left[0].ID, limits.Deleting)
+			return i18n.Errorf("remove the %s %s: it is still there after %s",
+				i18n.FromKey(left[0].Kind), left[0].ID, limits.Deleting)
 		case again || err != nil:
 			if err := target.Pause(ctx, removePause); err != nil {
 				return err

@@ -116,7 +116,7 @@ func (o Options) filled(s Spec) (Options, error) {
 	}
 	if problems != nil {
 		return o, &Error{
-			Op: "read the limits of", Scope: s.Key.Scope, Class: Invalid,
+			Op: i18n.Key("read the limits of"), Scope: s.Key.Scope, Class: Invalid,
 			Err: fmt.Errorf("the property %s %s", problems[0].Key, problems[0].Text), Advice: i18n.Key("correct the target's properties"),
 		}
 	}

@@ -36,8 +36,9 @@ func (r *Registry) Handler(name string) (Handler, error) {
 		return h, nil
 	}
 	return nil, &Error{
-		Op: "find the handler", Class: Invalid, Err: i18n.Errorf("no handler is called %q", name),
+		Op: i18n.Key("find the handler"), Class: Invalid, Err: i18n.Errorf("no handler is called %q", name),
 		Advice: "known ones: " + strings.Join(r.Names(), ", "),
+		Fix:    i18n.Textf("known ones: %s", strings.Join(r.Names(), ", ")),
 	}
 }
 

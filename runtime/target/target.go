@@ -157,16 +157,21 @@ type Error struct {
 	Advice            string
 	Err               error
 	Fix               i18n.Text // replaces Advice with a text that can be translated
+	Action            i18n.Text // Op as a text, which is needed if it has arguments
 }
 
 func (e *Error) Error() string { return e.Words().String() }
 
 // Words returns the message.
 func (e *Error) Words() i18n.Text {
-	if e.Scope == "" {
-		return i18n.Textf("%s: %s", i18n.FromKey(e.Op), e.ReasonWords())
+	op := i18n.FromKey(e.Op)
+	if i18n.Key(e.Action) == e.Op {
+		op = e.Action
 	}
-	return i18n.Textf("%s %s: %s", i18n.FromKey(e.Op), e.Scope, e.ReasonWords())
+	if e.Scope == "" {
+		return i18n.Textf("%s: %s", op, e.ReasonWords())
+	}
+	return i18n.Textf("%s %s: %s", op, e.Scope, e.ReasonWords())
 }
 
 // Reason returns ReasonWords in English.

@@ -124,7 +124,7 @@ func (h *machines) Advance(ctx context.Context, s target.Spec, seen target.Machi
 	}
 	m, end := h.last(s.Key).Machine, h.end(s.Properties)
 	if s.EndsItself = !end.IsZero(); s.EndsItself && m.Phase == target.Stopped && !time.Now().Before(end) {
-		return false, 0, &target.Error{Op: "start the machine", Scope: s.Key.Scope, Class: target.Invalid, Err: errEnded}
+		return false, 0, &target.Error{Op: i18n.Key("start the machine"), Scope: s.Key.Scope, Class: target.Invalid, Err: errEnded}
 	}
 	if done, again, err := h.Mux.Advance(ctx, s, m); !done || err != nil || m.Phase != target.Running {
 		return false, again, err
@@ -190,7 +190,7 @@ func (h *machines) connect(ctx context.Context, s target.Spec, m target.Machine)
 		return err
 	}
 	if m.Address == "" {
-		return &target.Error{Op: "connect to the machine", Class: target.Unavailable, Err: errNoAddress}
+		return &target.Error{Op: i18n.Key("connect to the machine"), Class: target.Unavailable, Err: errNoAddress}
 	}
 	printed, err := h.hosts.Run(ctx, h.hostSpec(s, m, keys.hostPublic).Properties, accessScript, "show")
 	if err != nil {

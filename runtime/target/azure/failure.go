@@ -47,7 +47,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	if known := (*target.Error)(nil); errors.As(err, &known) {
 		return err
 	}
-	e := &target.Error{Op: i18n.Key(op), Target: Name, Scope: s.Key.Scope, Err: err}
+	e := &target.Error{Op: i18n.Key(op), Action: op, Target: Name, Scope: s.Key.Scope, Err: err}
 	var answer *azcore.ResponseError
 	var login *azidentity.AuthenticationFailedError
 	var network net.Error

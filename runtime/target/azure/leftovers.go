@@ -14,11 +14,11 @@ import (
 )
 
 // The kinds of leftovers.
-const (
-	kindVolume   = "volume"
-	kindFirewall = "security group"
-	kindNetwork  = "network"
-	kindGroup    = "resource group"
+var (
+	kindVolume   = i18n.Key("volume")
+	kindFirewall = i18n.Key("security group")
+	kindNetwork  = i18n.Key("network")
+	kindGroup    = i18n.Key("resource group")
 )
 
 // inventory is what a resource group holds.
@@ -171,7 +171,7 @@ func (at site) holdsOtherKinds(ctx context.Context) (bool, error) {
 
 // Remove implements target.Cleaner.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	op := i18n.Textf("remove the %s", l.Kind)
+	op := i18n.Textf("remove the %s", i18n.FromKey(l.Kind))
 	spec := target.Spec{Key: l.Key, ID: l.ID, Properties: properties}
 	at, err := h.site(op, spec)
 	if err != nil {

@@ -39,7 +39,7 @@ func (at site) readGiven(ctx context.Context) (g given, err error) {
 			return g, err
 		}
 		if !at.isHere(group.Location) {
-			return g, at.elsewhere("the security group "+text(group.Name), group.Location)
+			return g, at.elsewhere(i18n.Textf("the security group %s", text(group.Name)), group.Location)
 		}
 		g.groups = append(g.groups, group)
 	}
@@ -52,7 +52,7 @@ func (at site) givenSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFor
 		return nil, err
 	}
 	if !at.isHere(network.Location) {
-		return nil, at.elsewhere("the network "+text(network.Name), network.Location)
+		return nil, at.elsewhere(i18n.Textf("the network %s", text(network.Name)), network.Location)
 	}
 	if network.Properties != nil {
 		for _, s := range network.Properties.Subnets {
@@ -65,7 +65,7 @@ func (at site) givenSubnet(ctx context.Context) (*armnetwork.SubnetPropertiesFor
 }
 
 // elsewhere returns the error for a resource that machines cannot use because of its location.
-func (at site) elsewhere(what string, location *string) error {
+func (at site) elsewhere(what i18n.Text, location *string) error {
 	return i18n.Errorf("%s is %w: %s, not %s", what, errElsewhere, text(location), at.location)
 }
 

@@ -97,7 +97,7 @@ func (at site) findDisk(ctx context.Context, v volume) (name string, disk *armco
 		})
 	}
 	if disk = at.chooseDisk(named); disk != nil && !at.isHere(disk.Location) {
-		return "", nil, at.elsewhere("the volume "+text(disk.Name), disk.Location)
+		return "", nil, at.elsewhere(i18n.Textf("the volume %s", text(disk.Name)), disk.Location)
 	} else if disk != nil {
 		return text(disk.Name), disk, nil
 	}

@@ -131,7 +131,7 @@ func (c *session) failure(err error) error {
 	if codeOf(err) == "VPCIdNotSpecified" {
 		err = errNoDefaultNetwork
 	}
-	e := &target.Error{Op: c.op, Target: Name, Scope: c.spec.Key.Scope, Err: err}
+	e := &target.Error{Op: i18n.Key(c.op), Action: c.op, Target: Name, Scope: c.spec.Key.Scope, Err: err}
 	var api smithy.APIError
 	var answer *awshttp.ResponseError
 	var network net.Error

@@ -41,7 +41,8 @@ func (h *Handler) Leftovers(ctx context.Context, properties map[string]string, d
 
 // Remove implements target.Cleaner. What has no labels of its key is not touched.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	c, err := h.open(ctx, i18n.Textf("remove the %s %s", l.Kind, l.ID), target.Spec{Key: l.Key, Properties: properties})
+	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
+	c, err := h.open(ctx, op, target.Spec{Key: l.Key, Properties: properties})
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ import (
 type session struct {
 	settings
 	h       *Handler
-	op      string
+	op      i18n.Text
 	spec    target.Spec
 	account aws.Config
 	api     *ec2.Client
@@ -43,7 +43,7 @@ func (h *Handler) openRetrying(ctx context.Context, op i18n.Text, s target.Spec)
 
 func (h *Handler) openWith(ctx context.Context, op i18n.Text, s target.Spec, retryer aws.Retryer) (*session, error) {
 	read, r := h.read(s.Properties)
-	c := &session{settings: read, h: h, op: i18n.Key(op), spec: s, retryer: retryer}
+	c := &session{settings: read, h: h, op: op, spec: s, retryer: retryer}
 	if err := r.Err(i18n.Key(op), s.Key.Scope); err != nil {
 		return c, err
 	}

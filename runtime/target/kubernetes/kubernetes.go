@@ -75,9 +75,9 @@ func locationOf(properties map[string]string) location {
 // Place implements cluster.Engine.
 func (*Handler) Place(properties map[string]string) i18n.Text {
 	l := locationOf(properties)
-	place := cmp.Or(l.context, l.server, "the current context")
+	place := cmp.Or(i18n.Raw(l.context), i18n.Raw(l.server), "the current context")
 	if l.namespace != "" {
-		place += ", namespace " + l.namespace
+		place = i18n.Textf("%s, namespace %s", place, l.namespace)
 	}
 	return i18n.Textf("Kubernetes (%s)", place)
 }
@@ -143,7 +143,7 @@ func (h *Handler) call(op i18n.Text, s target.Spec, run func(*kubeapi.Client) er
 	if e, is := errors.AsType[*target.Error](err); is {
 		named = *e
 	}
-	named.Op, named.Target, named.Scope = i18n.Key(op), Name, s.Key.Scope
+	named.Op, named.Action, named.Target, named.Scope = i18n.Key(op), op, Name, s.Key.Scope
 	return &named
 }
 

@@ -86,11 +86,12 @@ func (h *Handler) Leftovers(
 
 // Remove implements target.Cleaner. It refuses what is in use again.
 func (h *Handler) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	return h.call(i18n.Textf("remove the %s %s", l.Kind, l.ID), target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
+	op := i18n.Textf("remove the %s %s", i18n.FromKey(l.Kind), l.ID)
+	return h.call(op, target.Spec{Properties: properties}, func(c *kubeapi.Client) error {
 		kinds := leftoverKinds()
 		at := slices.IndexFunc(kinds, func(k leftoverKind) bool { return k.name == l.Kind })
 		if at < 0 {
-			return &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines of Kubernetes leave no %s", l.Kind)}
+			return &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines of Kubernetes leave no %s", i18n.FromKey(l.Kind))}
 		}
 		o := kinds[at].blank()
 		_, err := c.Get(ctx, l.ID, o)

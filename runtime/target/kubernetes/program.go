@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
@@ -125,7 +126,7 @@ func (r *review) checkProgram(it *item) {
 	if !is || it.machine == nil {
 		return
 	}
-	const rule = "a name in Kubernetes has only letters, digits and dashes, and begins with a letter"
+	const rule i18n.Text = "a name in Kubernetes has only letters, digits and dashes, and begins with a letter"
 	p := it.machine.Program
 	for _, name := range it.machine.Names {
 		if p != nil && slices.Contains(p.Aliases, name) && !isServiceName(name) {

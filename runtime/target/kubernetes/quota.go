@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
 
@@ -40,8 +41,8 @@ func (r *review) checkQuotas(ctx context.Context) error {
 }
 
 // keyFor names the key that sets the usage of a resource, if there is one.
-func keyFor(name string) string {
-	return map[string]string{
+func keyFor(name string) i18n.Text {
+	return map[string]i18n.Text{
 		"storage": " with machine.volume-size.NAME", "memory": " with engine.memory", "cpu": " with engine.cpus",
 	}[name[strings.LastIndex(name, ".")+1:]]
 }

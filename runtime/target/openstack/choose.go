@@ -83,7 +83,7 @@ func (p *project) image(ctx context.Context, want string) (images.Image, error) 
 	}
 	found, err := named(all, keyImage, want, func(i images.Image) (id, name string) { return i.ID, i.Name })
 	if err != nil && !uuid.MatchString(want) {
-		absent := missing(keyImage, want)
+		absent := missing(keyImage, i18n.Raw(want))
 		absent.Fix = i18n.Textf("%s (a hidden image or one of the community needs its id)", absent.Fix)
 		return found, absent
 	}
@@ -133,11 +133,11 @@ func named[T any](all []T, key, want string, of func(T) (id, name string)) (T, e
 		}
 	}
 	var none T
-	return none, missing(key, want)
+	return none, missing(key, i18n.Raw(want))
 }
 
 // missing returns the error for a property that names something which does not exist.
-func missing(key, what string) *target.Error {
+func missing(key string, what i18n.Text) *target.Error {
 	return &target.Error{
 		Class: target.NotFound, Err: i18n.Errorf("the project has no %s", what), Fix: i18n.Textf("correct the property %s", key),
 	}

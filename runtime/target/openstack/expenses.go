@@ -130,9 +130,9 @@ func (p *project) computeUsages(ctx context.Context, s settings) ([]target.Usage
 		return nil, err
 	}
 	return []target.Usage{
-		{Name: "machines", Limit: l.Absolute.MaxTotalInstances, Used: l.Absolute.TotalInstancesUsed, Each: 1},
-		{Name: "cores", Limit: l.Absolute.MaxTotalCores, Used: l.Absolute.TotalCoresUsed, Each: size.VCPUs},
-		{Name: "MB of memory", Limit: l.Absolute.MaxTotalRAMSize, Used: l.Absolute.TotalRAMUsed, Each: size.RAM},
+		{Name: i18n.Key("machines"), Limit: l.Absolute.MaxTotalInstances, Used: l.Absolute.TotalInstancesUsed, Each: 1},
+		{Name: i18n.Key("cores"), Limit: l.Absolute.MaxTotalCores, Used: l.Absolute.TotalCoresUsed, Each: size.VCPUs},
+		{Name: i18n.Key("MB of memory"), Limit: l.Absolute.MaxTotalRAMSize, Used: l.Absolute.TotalRAMUsed, Each: size.RAM},
 	}, nil
 }
 
@@ -156,8 +156,8 @@ func (p *project) storageUsages(ctx context.Context, s settings) ([]target.Usage
 		return nil, err
 	}
 	return []target.Usage{
-		{Name: "volumes", Limit: v.Absolute.MaxTotalVolumes, Used: v.Absolute.TotalVolumesUsed, Each: number},
-		{Name: "GB of volumes", Limit: v.Absolute.MaxTotalVolumeGigabytes, Used: v.Absolute.TotalGigabytesUsed, Each: gb},
+		{Name: i18n.Key("volumes"), Limit: v.Absolute.MaxTotalVolumes, Used: v.Absolute.TotalVolumesUsed, Each: number},
+		{Name: i18n.Key("GB of volumes"), Limit: v.Absolute.MaxTotalVolumeGigabytes, Used: v.Absolute.TotalGigabytesUsed, Each: gb},
 	}, nil
 }
 
@@ -239,14 +239,14 @@ func (h *Handler) Remove(ctx context.Context, properties map[string]string, l ta
 	case l.Kind == kindAddress:
 		err = p.release(ctx, l.Key, l.ID)
 	default:
-		err = &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines leave no %s", l.Kind)}
+		err = &target.Error{Class: target.Invalid, Err: i18n.Errorf("machines leave no %s", i18n.FromKey(l.Kind))}
 		for collection, kind := range sharedKinds {
 			if kind == l.Kind {
 				err = p.removeShared(ctx, collection, l)
 			}
 		}
 	}
-	return failure(i18n.Textf("remove the %s", l.Kind), l.Key.Scope, err)
+	return failure(i18n.Textf("remove the %s", i18n.FromKey(l.Kind)), l.Key.Scope, err)
 }
 
 // removeVolume deletes a volume if it has the labels of its machine.

@@ -35,7 +35,7 @@ func failure(op i18n.Text, scope string, err error) error {
 		e.Err = err
 		classify(e, err)
 	}
-	e.Op, e.Target, e.Scope = cmp.Or(e.Op, i18n.Key(op)), Name, scope
+	e.Op, e.Action, e.Target, e.Scope = cmp.Or(e.Op, i18n.Key(op)), cmp.Or(e.Action, op), Name, scope
 	return e
 }
 
@@ -139,7 +139,7 @@ func late(err error) error {
 
 func forbidden(err error) bool { return gophercloud.ResponseCodeIs(err, http.StatusForbidden) }
 
-const moreQuota = "remove what is not needed, or ask for a larger quota"
+const moreQuota i18n.Text = "remove what is not needed, or ask for a larger quota"
 
 // message returns the type and the text of an error. All services answer with an object in an object (api-guide of Nova, "Faults");
 // proxies and Glance answer with a page.

@@ -51,7 +51,7 @@ func (p *project) layout(ctx context.Context, s settings) (l layout, err error) 
 	case s.network != "":
 		at := slices.IndexFunc(l.networks, func(n resource) bool { return strings.EqualFold(n.ID, s.network) })
 		if at < 0 {
-			return l, missing(keyNetwork, "network "+s.network)
+			return l, missing(keyNetwork, i18n.Textf("network %s", s.network))
 		}
 		l.network = l.networks[at]
 	case floats && len(external(l.networks)) > 0:

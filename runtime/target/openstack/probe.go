@@ -116,7 +116,7 @@ func (p *project) probeStorage(ctx context.Context, s settings) error {
 		}
 		is := func(t volumetypes.VolumeType) bool { return t.ID == v.kind || strings.EqualFold(t.Name, v.kind) }
 		if v.kind != "" && len(kinds) > 0 && !slices.ContainsFunc(kinds, is) {
-			return missing(keyOf(keyVolumeType, v.id), "volume type "+v.kind)
+			return missing(keyOf(keyVolumeType, v.id), i18n.Textf("volume type %s", v.kind))
 		}
 	}
 	return nil

@@ -207,18 +207,19 @@ func (r *reviewer) room(ctx context.Context, groups []resource) error {
 	}
 	for _, need := range []struct {
 		collection string
+		plural     i18n.Text
 		wanted     bool
 		count      int
 		existing   []resource
 	}{
-		{ofNetworks, r.layout.own, 1, r.layout.networks},
-		{ofRouters, r.layout.own, 1, r.layout.routers},
-		{ofGroups, r.OwnFirewall, 2, groups},
+		{ofNetworks, "networks", r.layout.own, 1, r.layout.networks},
+		{ofRouters, "routers", r.layout.own, 1, r.layout.routers},
+		{ofGroups, "security groups", r.OwnFirewall, 2, groups},
 	} {
 		kind, lacking := sharedKinds[need.collection], need.count-len(p.own(need.existing, k))
 		q, known := quota[strings.ReplaceAll(kind, " ", "_")]
 		if known && need.wanted && lacking > 0 && q.Limit >= 0 && q.Used+lacking > q.Limit {
-			r.block("%d of %d %ss are used, the deployment needs %d more; %s", q.Used, q.Limit, kind, lacking, moreQuota)
+			r.block("%d of %d %s are used, the deployment needs %d more; %s", q.Used, q.Limit, need.plural, lacking, moreQuota)
 		}
 	}
 	return nil

@@ -198,7 +198,9 @@ func members(all []servers.Server, shared target.Key) []servers.Server {
 }
 
 // sharedKinds are the kinds of leftovers, by collection.
-var sharedKinds = map[string]string{ofRouters: "router", ofNetworks: "network", ofGroups: "security group"}
+var sharedKinds = map[string]string{
+	ofRouters: i18n.Key("router"), ofNetworks: i18n.Key("network"), ofGroups: i18n.Key("security group"),
+}
 
 // labelledShared reports the routers, networks and groups of deployments, in the order of their removal. Only a target
 // that creates them needs the right to list them.

@@ -67,7 +67,8 @@ func (p *pool) tryLogins(ctx context.Context, l login, accounts []string) (c *co
 		}
 	}
 	l.agent = agents[0]
-	return nil, i18n.Errorf("log in to %s as %s: %w; %s", l.to.ID(), strings.Join(accounts, " or "), err, l.advice(err))
+	tried := i18n.Join(" or ", i18n.RawAll(accounts)...)
+	return nil, i18n.Errorf("log in to %s as %s: %w; %s", l.to.ID(), tried, err, l.advice(err))
 }
 
 // client returns what logs in: the program ssh, unless the target has both the key and the trust, or ssh cannot
@@ -91,7 +92,7 @@ func (l login) client() (func(login, context.Context) (*connection, error), erro
 }
 
 // advice says how a refused login can be mended.
-func (l login) advice(refusal error) string {
+func (l login) advice(refusal error) i18n.Text {
 	if strings.Contains(refusal.Error(), tooManyKeys) {
 		return "the SSH agent has more keys than the host tries: set " + keyIdentity +
 			", or IdentityFile and IdentitiesOnly in ~/.ssh/config"
@@ -101,7 +102,7 @@ func (l login) advice(refusal error) string {
 	for _, file := range l.keyFiles() {
 		_, err := readKey(file)
 		if locked := (*ssh.PassphraseMissingError)(nil); errors.As(err, &locked) && !hasKey(inAgent, locked.PublicKey) {
-			return "the key " + file + " is locked by a passphrase: add it to an SSH agent with ssh-add"
+			return i18n.Textf("the key %s is locked by a passphrase: add it to an SSH agent with ssh-add", file)
 		}
 		usable = usable || !errors.Is(err, os.ErrNotExist)
 	}

@@ -112,12 +112,12 @@ func (s settings) noHost(answers []found, scope string) error {
 			silent = append(silent, s.hosts[i].ID())
 		}
 	}
-	what, but := "", ""
+	var what, but i18n.Text
 	if len(s.labels) > 0 {
-		what = " with the labels " + strings.Join(s.labels, ", ")
+		what = i18n.Textf(" with the labels %s", strings.Join(s.labels, ", "))
 	}
 	if len(silent) > 0 {
-		but = "; no answer from " + strings.Join(silent, ", ")
+		but = i18n.Textf("; no answer from %s", strings.Join(silent, ", "))
 	}
 	return i18n.Errorf("%w: %d hosts%s serve machines already, or lack a label%s", errNoHost, len(s.hosts)-len(silent), what, but)
 }

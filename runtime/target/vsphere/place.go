@@ -2,16 +2,19 @@ package vsphere
 
 import (
 	"context"
-	"fmt"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // notFound is the error for something that a property names and that does not exist.
 type notFound struct{ key, path string }
 
-func (e notFound) Error() string { return fmt.Sprintf("there is no %q (%s)", e.path, e.key) }
+func (e notFound) Error() string { return e.Words().String() }
+
+func (e notFound) Words() i18n.Text { return i18n.Textf("there is no %q (%s)", e.path, e.key) }
 
 // poolKinds are the kinds of objects that can run machines.
 const poolKinds = "ComputeResource ClusterComputeResource ResourcePool"

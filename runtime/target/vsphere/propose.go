@@ -123,7 +123,7 @@ func (p *proposer) run(ctx context.Context) error {
 }
 
 // noChoice returns an error if the user has nothing to choose from.
-func noChoice(choices []target.Choice, what string) error {
+func noChoice(choices []target.Choice, what i18n.Text) error {
 	if len(choices) > 0 {
 		return nil
 	}

@@ -50,10 +50,13 @@ func (h *Handler) Usages(ctx context.Context, properties map[string]string) ([]t
 			each = template.values[propMemory].asInt()
 		}
 		memory := pool.values["runtime.memory"]
-		all = []target.Usage{{Account: s.url + " " + p.pool.id, Name: "memory in MB", Limit: memory.get("maxUsage").asInt() >> 20, Used: memory.get("overallUsage").asInt() >> 20, Each: each}}
+		all = []target.Usage{{
+			Account: s.url + " " + p.pool.id, Name: i18n.Key("memory in MB"),
+			Limit: memory.get("maxUsage").asInt() >> 20, Used: memory.get("overallUsage").asInt() >> 20, Each: each,
+		}}
 		store, err := c.get(ctx, disks, "summary.capacity", "summary.freeSpace")
 		size, free := store.values["summary.capacity"].asInt(), store.values["summary.freeSpace"].asInt()
-		space := target.Usage{Account: s.url + " " + disks.id, Name: "disk in GB", Limit: size >> 30, Used: (size - free) >> 30}
+		space := target.Usage{Account: s.url + " " + disks.id, Name: i18n.Key("disk in GB"), Limit: size >> 30, Used: (size - free) >> 30}
 		if !s.linked { // a linked clone begins empty
 			space.Each = template.values["summary.storage.committed"].asInt() >> 30
 		}
