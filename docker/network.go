@@ -134,21 +134,21 @@ type route struct {
 }
 
 // apart returns why containers cannot reach this host at their gateway; "" when they can.
-func (w route) apart() string {
+func (w route) apart() i18n.Text {
 	switch {
 	case !near(w.host):
-		return "the engine at " + w.host + " is not on this host"
+		return i18n.Textf("the engine at %s is not on this host", w.host)
 	case w.rootless:
-		return "the engine at " + w.host + " is rootless, its networks are hidden from this host"
+		return i18n.Textf("the engine at %s is rootless, its networks are hidden from this host", w.host)
 	case w.podman, w.away:
-		return "the engine at " + w.host + " separates its networks from this host"
+		return i18n.Textf("the engine at %s separates its networks from this host", w.host)
 	}
 	return ""
 }
 
 // Apart returns why the containers of a network cannot reach programs on this host; "" when they can, at the address
 // of the gateway.
-func (e *Engine) Apart(ctx context.Context, n Network) (string, error) {
+func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 	w := route{host: e.host}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())
 	switch {

@@ -25,7 +25,7 @@ func TestWhichContainersReachThisHost(t *testing.T) {
 		{"Podman, whose bridge is there", route{host: here, podman: true}, "separates"},
 		{"one in a machine of its own", route{host: here, away: true}, "separates"},
 	} {
-		if got := c.apart(); (got == "") != (c.why == "") || !strings.Contains(got, c.why) {
+		if got := c.apart().String(); (got == "") != (c.why == "") || !strings.Contains(got, c.why) {
 			t.Errorf("%s: %q, want %q", c.name, got, c.why)
 		}
 	}

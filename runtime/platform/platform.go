@@ -129,7 +129,7 @@ type Provider interface {
 // Network says how machines reach this host.
 type Network struct {
 	Here  netip.Addr // the address at which brokers of this host listen for them
-	Apart string     // why they reach no address of this host; "" if they do
+	Apart i18n.Text  // why they reach no address of this host; "" if they do
 }
 
 // Loopback returns the network of machines whose connections arrive at the loopback address.

@@ -99,7 +99,7 @@ func withFilesOfCaller(address string) string {
 // Network says how the machines of a deployment reach a broker.
 type Network struct {
 	Here    netip.Addr // address of this host that machines reach
-	Apart   string     // why they reach none; otherwise ""
+	Apart   i18n.Text  // why they reach none; otherwise ""
 	Sidecar bool       // a broker can run in a container beside them
 }
 

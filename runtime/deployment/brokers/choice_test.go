@@ -3,6 +3,8 @@ package brokers
 import (
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 func TestWhichBrokerServesTheMachines(t *testing.T) {
@@ -11,7 +13,7 @@ func TestWhichBrokerServesTheMachines(t *testing.T) {
 	for _, c := range []struct {
 		want       Choice
 		containers bool
-		apart      string
+		apart      i18n.Text
 		got        Choice
 	}{ // "" for an error
 		{Embedded, true, "", Embedded},
