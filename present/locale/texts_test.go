@@ -36,6 +36,7 @@ const i18nPackage = "github.com/roboconf/workbench/internal/i18n"
 // Every constant of type Text has its French, no French is left over, and no code looks into a Text.
 func TestEveryTextHasItsFrench(t *testing.T) {
 	used := constantTexts(t)
+	checkScreens(t, used)
 	for _, format := range slices.Concat(operation.Table().Formats(), fault.Table().Formats(), scenario.Formats(), i18n.Formats()) {
 		used[format.Pack()] = "a table of phrases"
 	}
