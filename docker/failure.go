@@ -66,7 +66,7 @@ func shorten(err error) error {
 		return short{i18n.Textf("port %s of this host is in use", port[1]), err}
 	}
 	if said := strings.ReplaceAll(text, "Error response from daemon: ", ""); said != text {
-		return short{i18n.Pending(said), err}
+		return short{i18n.Raw(said), err}
 	}
 	return err
 }

@@ -19,7 +19,7 @@ var (
 
 // Harm implements target.FaultInjector. The agent is the main process of its container, so both end together.
 func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind) error {
-	return failure(i18n.Pending(what.String()), s, h.there(ctx, s, func(c inspected, with settings) error {
+	return failure(i18n.Raw(what.String()), s, h.there(ctx, s, func(c inspected, with settings) error {
 		api, runs := c.engine.api, c.State.Running
 		var err error
 		switch what {

@@ -54,7 +54,7 @@ func (p dockerfileProject) generated(instructions string, env ...string) (id str
 	p.t.Cleanup(func() { // a failed build has no image
 		_, _ = p.builder.Client().ImageRemove(context.Background(), made[model.DockerImage], client.ImageRemoveOptions{PruneChildren: true})
 	})
-	return made[model.DockerImageID], i18n.PendingAll(lock.Notes), err
+	return made[model.DockerImageID], i18n.RawAll(lock.Notes), err
 }
 
 func TestMirrorsApplyAndStayInNoImage(t *testing.T) {

@@ -166,14 +166,3 @@ func (t Text) unpack() (form byte, head string, parts []Text) {
 	}
 	return t[0], string(parts[0]), parts[1:]
 }
-
-// Pending accepts a value whose package may not return a Text yet.
-func Pending[T string | Text](value T) Text {
-	if t, is := any(value).(Text); is {
-		return t
-	}
-	return Raw(string(value))
-}
-
-// PendingAll is Pending for a list.
-func PendingAll[T string | Text](list []T) []Text { return convert(list, Pending[T]) }

@@ -21,6 +21,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -50,7 +51,7 @@ func TestEveryTextHasItsFrench(t *testing.T) {
 		t.Errorf("write the French of these texts into a file of present/locale/french, after the tab:\n%s", &missing)
 	}
 	for text := range frenchTexts() {
-		if used[text] == "" {
+		if used[text] == "" && runtime.GOOS == "linux" { // some texts are only in the program for Linux
 			t.Errorf("no program has the text %q: remove its French", text)
 		}
 	}
@@ -83,7 +84,7 @@ func constantTexts(t *testing.T) map[string]string {
 					found[strings.TrimSpace(known.constant(e))] = files.Position(e.Pos()).String()
 					return false // of a text in several parts, the whole counts
 				}
-				if problem := known.misuse(n); problem != "" {
+				if problem := known.misuse(n); problem != "" && p.ImportPath != i18nPackage {
 					t.Errorf("%s: %s", files.Position(n.Pos()), problem)
 				}
 				return true
@@ -190,7 +191,7 @@ func importers(t *testing.T) ([]listed, map[string]string) {
 			t.Fatal(err)
 		}
 		exports[p.ImportPath] = p.Export
-		if slices.Contains(p.Deps, i18nPackage) && !strings.HasSuffix(p.ImportPath, "test") {
+		if slices.Contains(append(p.Deps, p.ImportPath), i18nPackage) && !strings.HasSuffix(p.ImportPath, "test") {
 			packages = append(packages, p)
 		}
 	}

@@ -89,7 +89,7 @@ func (e *fakeEngine) PrepareFallback(_ context.Context, f docker.Fallback, progr
 	if e.fallbackFailure != "" {
 		_, replace, err := f.Files("/files")
 		output := strings.NewReplacer(replace...).Replace(e.fallbackFailure)
-		progress(i18n.Pending(output))
+		progress(i18n.Raw(output))
 		return "", "", errors.Join(err, errors.New(output))
 	}
 	e.mu.Lock()

@@ -121,7 +121,8 @@ func TestAFailureIsSeen(t *testing.T) { // LC-140, LC-142
 				s, _ := a.Status("/vm/server")
 				return s.State == state && s.Failure != nil && s.Failure.ExitCode == 3
 			})
-			if count, worst := seen.Info(); count[lifecycle.DeployedStarted] != 1 || !strings.Contains(worst.String(), "/vm/server: start") {
+			if count, worst := seen.Info(); count[lifecycle.DeployedStarted] != 1 ||
+				!strings.Contains(worst.String(), "/vm/server: start") {
 				t.Errorf("the summary: %v, %q", count, worst)
 			}
 		})

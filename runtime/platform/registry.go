@@ -137,5 +137,5 @@ func (u unknown) Properties(manager.Machine, []string) map[string]string { retur
 func (u unknown) Shell(context.Context, Machine, Terminal, []string) (int, error) { return 0, u.err() }
 
 func (u unknown) Check(context.Context, Check) (i18n.Text, []api.Requirement) {
-	return i18n.Pending(string(u)), []api.Requirement{{Name: "machines", Problem: i18n.FromError(u.err())}}
+	return i18n.Raw(string(u)), []api.Requirement{{Name: "machines", Problem: i18n.FromError(u.err())}}
 }

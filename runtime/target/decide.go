@@ -264,7 +264,7 @@ func reason(m Machine) i18n.Text {
 	if m.Reason == "" {
 		return "no reason was given"
 	}
-	return i18n.Pending(m.Reason)
+	return i18n.Raw(m.Reason)
 }
 
 // advanced handles a successful Advance.
@@ -310,13 +310,6 @@ func (d *decider) spread(t time.Duration) time.Duration {
 }
 
 func short(t time.Duration) string { return t.Round(time.Millisecond).String() }
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
 
 // Course is the old name of ConvergeState.
 //

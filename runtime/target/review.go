@@ -24,7 +24,7 @@ type Review struct {
 	Cautions      []i18n.Text // such as a rule that a given group lacks, written so that users can add it
 	Refusals      []i18n.Text // why the machine would not work, such as a group that keeps the manager out
 
-	// Deprecated: Use Created, Cautions and Refusals, which can be translated.
+	// These add finished texts to Created, Cautions and Refusals, for handlers of other modules.
 	Creates, Warnings, Blockers []string
 }
 

@@ -140,5 +140,8 @@ func readStep(text string) (Step, error) {
 		return nil, mistake
 	}
 	verbs = slices.Compact(slices.Sorted(slices.Values(verbs)))
-	return nil, &phrase.Mistake{Offset: strings.Index(text, verb), Message: i18n.Textf("%q is not a step: write %s", verb, strings.Join(verbs, ", "))}
+	return nil, &phrase.Mistake{
+		Offset:  strings.Index(text, verb),
+		Message: i18n.Textf("%q is not a step: write %s", verb, strings.Join(verbs, ", ")),
+	}
 }

@@ -16,6 +16,10 @@ func classify(response any) {
 	switch v := response.(type) {
 	case *api.Plan:
 		classifyPlan(v)
+	case *api.Preflight:
+		for i, n := range v.Needs {
+			v.Needs[i].Unchecked = n.Unchecked || n.Problem.String() == "not checked, because its secrets are not read here"
+		}
 	case *api.ApplyPart:
 		classifyPlan(v.Plan)
 		classifyPlan(v.Back)

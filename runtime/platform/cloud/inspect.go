@@ -121,13 +121,13 @@ func (i *inspection) review(ctx context.Context) {
 		}
 		i.checkOutsiders(r.PublicMembers)
 	}
-	if len(r.Created) > 0 {
-		i.notes = append(i.notes, i18n.Textf("also created, and removed with the machines: %s", i18n.Join(", ", r.Created...)))
+	if created := append(r.Created, i18n.RawAll(r.Creates)...); len(created) > 0 {
+		i.notes = append(i.notes, i18n.Textf("also created, and removed with the machines: %s", i18n.Join(", ", created...)))
 	}
-	for _, text := range r.Cautions {
+	for _, text := range append(r.Cautions, i18n.RawAll(r.Warnings)...) {
 		i.notes = append(i.notes, i18n.Textf("warning: %s", text))
 	}
-	i.blockers = append(i.blockers, r.Refusals...)
+	i.blockers = slices.Concat(i.blockers, r.Refusals, i18n.RawAll(r.Blockers))
 }
 
 // openPorts says what the firewall of the deployment lets in.
@@ -163,7 +163,7 @@ func some(paths []string) i18n.Text {
 	if len(paths) > most {
 		return i18n.Textf("%s and %d more", strings.Join(paths[:most-1], ", "), len(paths)-most+1)
 	}
-	return i18n.Pending(strings.Join(paths, ", "))
+	return i18n.Raw(strings.Join(paths, ", "))
 }
 
 // checkOutsiders refuses imports that the firewall of the deployment would keep out. publicMembers is that of

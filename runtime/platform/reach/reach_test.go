@@ -52,8 +52,8 @@ func TestManager(t *testing.T) {
 	machines := []Machine{{"/a", ireland, true}, {"/b", ireland, true}, {"/c", laptop, true}, {"/d", public, false}}
 	const way = "Amazon eu-west-1, containers: machines must reach their manager at "
 	for manager, want := range map[string]Answer{
-		"manager.example.org:28568": {Ways: i18n.PendingAll([]string{way + "manager.example.org:28568"})},
-		"203.0.113.7:28568":         {Ways: i18n.PendingAll([]string{way + "203.0.113.7:28568"})},
+		"manager.example.org:28568": {Ways: i18n.RawAll([]string{way + "manager.example.org:28568"})},
+		"203.0.113.7:28568":         {Ways: i18n.RawAll([]string{way + "203.0.113.7:28568"})},
 		"":                          {},
 	} {
 		if a := Check(machines, nil, manager); !slices.Equal(a.Ways, want.Ways) || a.Blockers != nil {

@@ -145,7 +145,7 @@ func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 // Check implements platform.Provider.
 func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	place := cmp.Or(c.Properties["embedded.ip"], sshtarget.Name)
-	return i18n.Pending(place), []api.Requirement{c.Probe(i18n.Pending(place), func(properties map[string]string) error {
+	return i18n.Raw(place), []api.Requirement{c.Probe(i18n.Raw(place), func(properties map[string]string) error {
 		if !c.Named {
 			return p.machines.Probe(ctx, properties)
 		}

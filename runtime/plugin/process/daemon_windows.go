@@ -2,14 +2,14 @@ package process
 
 import (
 	"context"
+	"errors"
 	"os"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-var errNoDaemons = i18n.Errorf("Windows has no services of recipes; use scripts instead of run")
+var errNoDaemons = errors.New("Windows has no services of recipes; use scripts instead of run")
 
 // Spawn fails, so the other functions find no process.
 func Spawn(Command, *os.File, procmark.Mark, func(ID) error) (*Daemon, error) {

@@ -4,13 +4,13 @@ package process
 
 import (
 	"context"
+	"errors"
 	"time"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 )
 
-var errNoImages = i18n.Errorf("only Linux runs the programs of images")
+var errNoImages = errors.New("only Linux runs the programs of images")
 
 // Spawn fails.
 func (Direct) Spawn(procmark.Mark, func(ID) error) (*Daemon, error) { return nil, errNoImages }

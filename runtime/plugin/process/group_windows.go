@@ -1,17 +1,16 @@
 package process
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"time"
-
-	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // isolate does nothing, because Windows has no process groups.
 func isolate(_ *exec.Cmd, runAs string) error {
 	if runAs != "" {
-		return i18n.Errorf("run as %s: Windows needs the password of the user; start the agent as %s", runAs, runAs)
+		return fmt.Errorf("run as %s: Windows needs the password of the user; start the agent as %s", runAs, runAs)
 	}
 	return nil
 }

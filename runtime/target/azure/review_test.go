@@ -39,7 +39,7 @@ func TestReview(t *testing.T) {
 		{name: "complete", more: group, rules: []object{ssh, web}},
 		{
 			name: "no SSH", more: group, rules: []object{web, rule(200, "Allow Inbound Tcp 22 10.0.0.0/8")},
-			blockers: i18n.Strings(i18n.PendingAll([]string{
+			blockers: i18n.Strings(i18n.RawAll([]string{
 				"the security group open does not open port 22 to 0.0.0.0/0; add the rule: " +
 					"az network nsg rule create -g 'shops' --nsg-name open -n roboconf-4096 --priority 4096 " +
 					"--direction Inbound --protocol 'Tcp' " +
@@ -48,7 +48,7 @@ func TestReview(t *testing.T) {
 		},
 		{
 			name: "SSH for some", more: group, rules: []object{rule(100, "Allow Inbound Tcp 22 203.0.113.7")},
-			warnings: i18n.Strings(i18n.PendingAll([]string{
+			warnings: i18n.Strings(i18n.RawAll([]string{
 				"port 22 to 0.0.0.0/0", "--priority 4095 --direction Inbound --protocol 'Tcp'",
 			})),
 		},
@@ -58,7 +58,7 @@ func TestReview(t *testing.T) {
 		},
 		{
 			name: "members", more: group, rules: []object{ssh, web, rule(111, "Deny Inbound * * *")},
-			warnings: i18n.Strings(i18n.PendingAll([]string{
+			warnings: i18n.Strings(i18n.RawAll([]string{
 				"reaching each other on all ports; add the rule: az network nsg rule create -g 'shops' --nsg-name open " +
 					"-n roboconf-109 --priority 109 --direction Inbound --protocol '*' " +
 					"--source-address-prefixes 10.80.0.0/16",
@@ -69,35 +69,35 @@ func TestReview(t *testing.T) {
 		}},
 		{
 			name: "no packages", more: group, rules: []object{ssh, web, rule(500, "Deny Outbound Tcp 443 Internet")},
-			warnings: i18n.Strings(i18n.PendingAll([]string{"--priority 499 --direction Outbound --protocol " +
+			warnings: i18n.Strings(i18n.RawAll([]string{"--priority 499 --direction Outbound --protocol " +
 				"'Tcp' --destination-address-prefixes"})),
 		},
 		{
 			name: "group of the subnet", more: network, subnet: onSubnet, rules: []object{web},
-			blockers: i18n.Strings(i18n.PendingAll([]string{"port 22"})),
+			blockers: i18n.Strings(i18n.RawAll([]string{"port 22"})),
 		},
 		{
 			name: "private subnet", more: private, subnet: object{"defaultOutboundAccess": false},
-			warnings: i18n.Strings(i18n.PendingAll([]string{"the subnet web has no way out", "connected to it reach port 22, 80"})),
+			warnings: i18n.Strings(i18n.RawAll([]string{"the subnet web has no way out", "connected to it reach port 22, 80"})),
 		},
 		{
 			name: "gateway", more: private,
 			subnet:   object{"defaultOutboundAccess": false, "natGateway": object{"id": "nat"}},
-			warnings: i18n.Strings(i18n.PendingAll([]string{"no public address"})),
+			warnings: i18n.Strings(i18n.RawAll([]string{"no public address"})),
 		},
 		{
 			name: "join", more: []string{target.ConnectKey, "join"},
-			warnings: i18n.Strings(i18n.PendingAll([]string{"port 80 is closed from outside"})),
+			warnings: i18n.Strings(i18n.RawAll([]string{"port 80 is closed from outside"})),
 		},
 		{name: "join without SSH", more: append([]string{target.ConnectKey, "join"}, group...), rules: []object{web}},
 		{
 			name: "SCTP", more: []string{target.PortsKey, "9:9/sctp"},
-			warnings: i18n.Strings(i18n.PendingAll([]string{"port 9/sctp stays closed"})),
+			warnings: i18n.Strings(i18n.RawAll([]string{"port 9/sctp stays closed"})),
 		},
-		{name: "missing", more: []string{keySecurityGroup, "other"}, blockers: i18n.Strings(i18n.PendingAll([]string{"ResourceNotFound"}))},
+		{name: "missing", more: []string{keySecurityGroup, "other"}, blockers: i18n.Strings(i18n.RawAll([]string{"ResourceNotFound"}))},
 		{
 			name: "elsewhere", more: append([]string{keyLocation, "eastus"}, network...),
-			blockers: i18n.Strings(i18n.PendingAll([]string{"the network shop is in another location: westeurope, not eastus"})),
+			blockers: i18n.Strings(i18n.RawAll([]string{"the network shop is in another location: westeurope, not eastus"})),
 		},
 	} {
 		w := azuretest.New()

@@ -197,5 +197,5 @@ func few(names []string) i18n.Text {
 	if len(names) > most+1 {
 		return i18n.Textf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
 	}
-	return i18n.Pending(strings.Join(names, ", "))
+	return i18n.Raw(strings.Join(names, ", "))
 }

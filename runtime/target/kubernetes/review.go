@@ -217,7 +217,7 @@ func (r *review) listObjects() {
 	var kinds findings
 	for _, it := range r.items {
 		if _, pod := it.object.(*kubeapi.Pod); !pod && it.stored == nil && it.machine != nil {
-			kinds.add(it.object.Metadata().Name, i18n.Pending(it.object.Resource().Kind))
+			kinds.add(it.object.Metadata().Name, i18n.Raw(it.object.Resource().Kind))
 		}
 	}
 	for _, kind := range kinds.all {

@@ -17,7 +17,7 @@ var _ target.FaultInjector = (*Handler)(nil)
 func (h *Handler) Harm(ctx context.Context, s target.Spec, what target.FaultKind) error {
 	switch what {
 	case target.EndAgent:
-		return h.fault(ctx, i18n.Pending(what.String()), s, sigEnd, true)
+		return h.fault(ctx, i18n.Raw(what.String()), s, sigEnd, true)
 	case target.KillAgent:
 		return h.KillAgent(ctx, s)
 	case target.PowerOff:

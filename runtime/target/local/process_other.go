@@ -3,14 +3,13 @@
 package local
 
 import (
+	"errors"
 	"os"
 	"syscall"
-
-	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // errUnsupported is returned by every operation on a machine on this system.
-var errUnsupported = i18n.Errorf("local machines need processes in sessions, which this system does not have")
+var errUnsupported = errors.New("local machines need processes in sessions, which this system does not have")
 
 func inspect(int) (process, bool)             { return process{}, false }
 func table(string, string) ([]process, error) { return nil, errUnsupported }

@@ -309,7 +309,7 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 			return tui.InitPlan{LacksStart: unknown}, err
 		}
 		return tui.InitPlan{
-			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: i18n.PendingAll(p.Report()),
+			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: i18n.RawAll(p.Report()),
 			Apply: func() error { return CreationError(s, p.Model, p.Apply(ctx)) },
 		}, nil
 	}
@@ -319,7 +319,7 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 
 // tellIfAppOutdated is TellIfOutdated for the images that add app wrote.
 func tellIfAppOutdated(ctx context.Context, s cli.Streams, model string) i18n.Text {
-	line := i18n.Pending(edit.Outdated(ctx, model))
+	line := edit.Outdated(ctx, model)
 	if line != "" {
 		s.Say("%s", line)
 	}
