@@ -2,6 +2,7 @@ package faults
 
 import (
 	"context"
+	"time"
 
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -25,6 +26,15 @@ func (g guarded) Observe(ctx context.Context, spec target.Spec) (target.Machine,
 		m.Phase, m.Reason = target.Failing, "it was ended on purpose"
 	}
 	return m, err
+}
+
+// Advance may follow an Observe from before a fault. Then it ends the agent that it has started.
+func (g guarded) Advance(ctx context.Context, spec target.Spec, seen target.Machine) (bool, time.Duration, error) {
+	done, again, err := g.Handler.Advance(ctx, spec, seen)
+	if err == nil && g.s.holds(down, place{spec.Key.App, spec.Key.Scope}) {
+		err = inject(ctx, Machine{Handler: g.Handler, Spec: spec}, target.KillAgent)
+	}
+	return done, again, err
 }
 
 func (g guarded) Destroy(ctx context.Context, spec target.Spec) error {
