@@ -1,5 +1,6 @@
-// Package present words plans, rehearsals, rollouts, releases and waiting machines for the commands, the terminal and
-// the console. It has no state and no language: package locale finishes its texts.
+// Package present words the values of a deployment for all clients.
+//
+// Commands, terminal and console share its plans, rehearsals, rollouts and releases. It has no state and no language.
 package present
 
 import (

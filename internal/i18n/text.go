@@ -1,4 +1,6 @@
-// Package i18n holds texts for users as values that have no language yet. Package locale translates them.
+// Package i18n holds texts for users as values that have no language yet.
+//
+// Package locale translates them.
 package i18n
 
 import (

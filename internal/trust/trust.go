@@ -34,7 +34,7 @@ func (u Use) String() string { return "! " + u.Words().String() }
 
 // Words describes the use and its place. Invisible characters are escaped, so that no part of a command can be hidden.
 func (u Use) Words() i18n.Text {
-	return i18n.Textf("%s  %s, %s", u.What, u.Key(), u.Where).MapRaw(visible)
+	return i18n.Textf("%s  %s, %s", u.What, u.Key(), u.Where).Mask(visible)
 }
 
 // Key returns the key of the line.

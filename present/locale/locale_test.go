@@ -43,14 +43,14 @@ func TestFrenchIsSound(t *testing.T) {
 }
 
 func TestFrench(t *testing.T) {
-	inner := i18n.Errorf("the variable %s is not set", "Save")
+	inner := i18n.Errorf("the variable %s is not set", "Back")
 	for text, want := range map[i18n.Text]string{
 		"":                                  "",
-		"  Save\n":                          "  Enregistrer\n",
-		i18n.Raw("Save"):                    "Save",
+		"  Back\n":                          "  Retour\n",
+		i18n.Raw("Back"):                    "Back",
 		"the moon: %s of a newer manager":   "the moon: %s of a newer manager",
-		i18n.Join("; ", "Save", "Help"):     "Enregistrer ; Aide",
-		i18n.Textf("%s: %s", "a: b", inner): "a: b : la variable Save n'est pas définie",
+		i18n.Join("; ", "Back", "Help"):     "Retour ; Aide",
+		i18n.Textf("%s: %s", "a: b", inner): "a: b : la variable Back n'est pas définie",
 		i18n.Textf("%d of %d done", 1, 4):   "1 fait sur 4",
 		i18n.Textf("%d of %d done", 2, 4):   "2 faits sur 4",
 	} {

@@ -87,8 +87,8 @@ func TestPushAfterFailedSetup(t *testing.T) {
 	if st := s.Status().Instances[0]; st.State != lifecycle.Problem || !strings.Contains(st.Problem.String(), errSetup.Error()) {
 		t.Errorf("the machine is %+v", st)
 	}
-	if s.Barrier().State != barrier.Failed {
-		t.Error("a push would go on waiting")
+	if err := s.Started(soon(t)); !errors.Is(err, api.ErrStuck) || s.Barrier().State != barrier.Failed {
+		t.Errorf("a push would go on waiting: %v", err)
 	}
 	c.setupFails.Store(false)
 	changes, err := s.Plan(soon(t))

@@ -85,7 +85,7 @@ var olderVerbs = map[string]Verb{
 }
 
 func olderOperation(text string) Action {
-	for prefix, verb := range olderVerbs {
+	for prefix, verb := range olderVerbs { // any order: at most one fits
 		if path, found := strings.CutPrefix(text, prefix); found {
 			return Action{Verb: verb, Path: path}
 		}

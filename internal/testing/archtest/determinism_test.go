@@ -55,6 +55,7 @@ var deterministic = []string{
 	"runtime/manager/automation",
 	"runtime/manager/codec",
 	"runtime/manager/rollout",
+	"runtime/plan/deployed",
 	"runtime/status",
 	"runtime/operation",
 	"runtime/barrier",
@@ -97,6 +98,8 @@ var shells = []string{
 	"runtime/plugin",
 	"runtime/probe/handler",
 	"runtime/target",
+	"runtime/sources",
+	"simulator/calibrate/history",
 	"simulator/player",
 	"simulator/simulatortest",
 }

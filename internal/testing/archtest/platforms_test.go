@@ -17,7 +17,7 @@ func TestOnlyPlatformsKnowTheKindsOfMachines(t *testing.T) {
 		return is && slices.Contains(kinds, literal.Value)
 	}
 	for name, f := range goFiles(t) {
-		registry := name == "cmd/roboconf/platforms.go"
+		registry := name == "cmd/roboconf/platforms.go" || strings.HasSuffix(name, "/reachtest.go") // that of tests
 		if registry || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "runtime/platform/") {
 			continue
 		}

@@ -1,5 +1,6 @@
-// Package planline defines the lines in which users read plans and rehearsals. Programs decide by the kind and the topic
-// of a line, never by its text.
+// Package planline defines the lines in which users read plans.
+//
+// Programs decide by the kind and the topic of a line, never by its text.
 package planline
 
 import (

@@ -1,4 +1,4 @@
-// Package automation decides what an application does by itself, from its rules, commands, jobs and probes.
+// Package automation decides what an application does by itself: its rules, commands, jobs, probes.
 //
 // It is deterministic. It reads instances through a Tree, and changes them only by operations of its Host.
 package automation

@@ -56,7 +56,7 @@ func TestManager(t *testing.T) {
 		"203.0.113.7:28568":         {Ways: i18n.RawAll([]string{way + "203.0.113.7:28568"})},
 		"":                          {},
 	} {
-		if a := Check(machines, nil, manager); !slices.Equal(a.Ways, want.Ways) || a.Blockers != nil {
+		if a := Check(machines, nil, manager); !slices.Equal(i18n.Strings(a.Ways), i18n.Strings(want.Ways)) || a.Blockers != nil {
 			t.Errorf("%s: %+v", manager, a)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // Only the command differs, and the mark by which a host that stays finds the processes of its machine.
 func TestAgentUnitIsThatOfHosts(t *testing.T) {
-	script, err := os.ReadFile("../embedded/machine.sh")
+	script, err := os.ReadFile("../ssh/machine.sh")
 	if err != nil {
 		t.Fatal(err)
 	}

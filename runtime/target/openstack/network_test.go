@@ -200,7 +200,7 @@ func TestCloudWithOnlyAProviderNetwork(t *testing.T) {
 		wantEqual(t, "proposed", proposed(t, c, nil)[keyNetwork], id)
 		wantEqual(t, "review", review(t, h, s),
 			"{[security groups] true true [machines get no public address, "+
-				"so the manager must reach 10.0.0.0/16 in the network provider] []}")
+				"so the manager must reach 10.0.0.0/16 in the network provider] [] [] [] []}")
 		wantEqual(t, "parts", fmt.Sprint(h.ReadParts(t.Context(), s.Properties)), "[{machine small  0}] <nil>")
 		m, s := up(t, h, s)
 		if wantEqual(t, "created", kinds(c), "group group server"); !strings.HasPrefix(m.Address, "10.0.") {

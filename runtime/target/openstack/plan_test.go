@@ -37,7 +37,7 @@ func TestReviewSaysWhatIsCreated(t *testing.T) {
 	c, h := openstacktest.Start(t), newHandler(t)
 	s := sshSpec(c, "/vm")
 	wantEqual(t, "review", review(t, h, s),
-		"{[a network (DNS 9.9.9.9 1.1.1.1) a router to public security groups] true true [] []}")
+		"{[a network (DNS 9.9.9.9 1.1.1.1) a router to public security groups] true true [] [] [] [] []}")
 	wantLeft(t, c)
 	c.Limit("router", 1)
 	c.Limit("security_group", 2)

@@ -81,7 +81,7 @@ func readsNothingElse(b *bench) {
 				}
 			case *ast.CallExpr:
 				sel, ok := n.Fun.(*ast.SelectorExpr)
-				if !ok || len(n.Args) == 0 || !slices.Contains(reading, sel.Sel.Name) {
+				if !ok || last(sel.X) == "i18n" || len(n.Args) == 0 || !slices.Contains(reading, sel.Sel.Name) {
 					return true
 				}
 				key, known := value(n.Args[0], constants)

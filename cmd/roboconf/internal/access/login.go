@@ -1,4 +1,4 @@
-// Package access has the commands about logins, tokens, secrets, trust and the port of a manager.
+// Package access has the commands about access: logins, tokens, secrets, trust, the port of a manager.
 package access
 
 import (

@@ -1,4 +1,4 @@
-// Package appdir finds the folder of the application that a command means, and names it in advised commands.
+// Package appdir finds the application that a command means.
 package appdir
 
 import (

@@ -1,4 +1,4 @@
-// Package appfiles reads the files of an application for a command, and prints their problems.
+// Package appfiles reads the files of an application for a command, which prints their problems.
 package appfiles
 
 import (

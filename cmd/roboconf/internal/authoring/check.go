@@ -1,4 +1,4 @@
-// Package authoring has the commands that check, show and change the files of an application.
+// Package authoring has the commands that work on the files of an application.
 package authoring
 
 import (

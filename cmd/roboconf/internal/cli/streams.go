@@ -1,4 +1,4 @@
-// Package cli is what all commands share: streams, styles, the language, questions and exit codes.
+// Package cli is what all commands share: streams, styles, the language, questions, exit codes.
 package cli
 
 import (

@@ -1,4 +1,4 @@
-// Package display prints the state of a deployment: instances, rollouts, rules, logs and volumes.
+// Package display prints the state of a deployment.
 package display
 
 import (

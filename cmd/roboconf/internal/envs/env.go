@@ -1,4 +1,4 @@
-// Package envs has roboconf env, and sets environments up for the terminal.
+// Package envs sets environments up, for roboconf env or the terminal.
 package envs
 
 import (

@@ -1,4 +1,4 @@
-// Package imaging builds and pushes the images of an application, and has roboconf image.
+// Package imaging provides the images of an application, also as roboconf image.
 package imaging
 
 import (

@@ -1,4 +1,4 @@
-// Package operate has the commands that inspect, operate and remove a deployment.
+// Package operate has the commands that act on an existing deployment.
 package operate
 
 import (

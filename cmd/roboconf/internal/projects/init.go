@@ -1,4 +1,4 @@
-// Package projects has the commands that create a model, init and new, and says when a model is outdated.
+// Package projects has the commands that create a model: init, new.
 package projects
 
 import (

@@ -1,4 +1,4 @@
-// Package up has the commands that plan and apply files: up, push, plan, diff and back.
+// Package up has the commands that bring files to a deployment: up, push, plan, diff, back.
 package up
 
 import (

@@ -1,4 +1,4 @@
-// Package workbench opens the terminal, and gives it labs, environments and exercises.
+// Package workbench opens the terminal with what it needs of this host.
 package workbench
 
 import (
