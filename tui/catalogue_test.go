@@ -57,7 +57,7 @@ var englishPatterns = sync.OnceValue(func() (all []englishPattern) {
 	for english, french := range frenchFormats {
 		parts := formatVerb.Split(english, -1)
 		longest := slices.MaxFunc(parts, func(a, b string) int { return len(a) - len(b) })
-		if strings.Contains(french, strings.Trim(longest, " :;")) {
+		if strings.Contains(strings.ReplaceAll(french, "{|s}", "s"), strings.Trim(longest, " :;")) {
 			continue
 		}
 		for i, part := range parts {

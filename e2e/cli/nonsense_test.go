@@ -41,7 +41,10 @@ func TestNoDecisionDependsOnWording(t *testing.T) {
 		return nil
 	})
 	params.UpdateScripts, params.Cmds["require"] = false, require
-	for _, story := range []string{"back", "rollout", "rollout_gates", "push_plans", "run_failure", "incident", "why_deployed"} {
+	for _, story := range []string{
+		"back", "rollout", "rollout_gates", "push_plans", "run_failure", "incident", "why_deployed",
+		"push", "up_ends", "environment",
+	} {
 		params.Files = append(params.Files, filepath.Join("testdata", "script", story+".txtar"))
 	}
 	testscript.Run(t, params)
