@@ -44,7 +44,7 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"the reason and the smallest change that fixes it.\n" +
 			"Exit code: 0 it is started, or starts in the simulation, 1 it does not or that is not known, 2 the command could not run.",
 		Example: "  roboconf why samples/lamp /app1/tomcat/guestbook",
-		Args:    cobra.RangeArgs(1, 2),
+		Args:    cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, h, args[0], args[1])
 		},
@@ -61,6 +61,7 @@ func (o whyOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir, 
 	if !known {
 		return i18n.Errorf("unknown format %q: use one of text, json", o.format)
 	}
+	path = "/" + strings.TrimPrefix(path, "/") // the model finds both forms, a run only this one
 	if !o.pretend {
 		if v, there, err := whyThere(ctx, h, dir, path); there || err != nil {
 			return o.answer(s, v, write, err)
