@@ -1,6 +1,9 @@
 package release
 
 import (
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 
@@ -53,7 +56,7 @@ func (s *Store) Choose(w Wanted, app api.App, source string) (Choice, error) {
 			return p, kept.noRelease(w.Release)
 		}
 	} else if !there || target.sameFiles(now) && (now.Result == api.ReleaseGood || now.runsIn(app)) {
-		return p, api.ErrNoVersion
+		return p, kept.noVersion()
 	}
 	p.Target, p.Dir, p.Foreign = &target, s.path(target.Folder), target.Foreign || now.Foreign
 	return p, nil
@@ -102,3 +105,13 @@ func (p Choice) ForeignNote() planline.Line {
 
 // Automatic reports whether a Tracker wants the files, to leave a release that failed or was aborted.
 func (w Wanted) Automatic() bool { return w.undoes != 0 }
+
+// noVersion returns api.ErrNoVersion. After a rollback, it names the earlier release that the user may mean.
+func (list List) noVersion() error {
+	for _, r := range slices.Backward(list) {
+		if r.Result == api.ReleaseGood && !r.sameFiles(list.Current()) {
+			return i18n.Errorf("after release %d, %w; to return to it, add --release %[1]d", r.Number, api.ErrNoVersion)
+		}
+	}
+	return api.ErrNoVersion
+}
