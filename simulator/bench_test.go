@@ -45,8 +45,8 @@ func fleet(t testing.TB, machines int) *model.Application {
 	})
 }
 
-// BenchmarkFleet measures machines with nine instances each, from nothing to everything started, with the heap that
-// roboconf sim prepares. The largest fleet needs 8 GiB.
+// BenchmarkFleet measures machines with nine instances each, from nothing to everything started.
+// The largest fleet needs 8 GiB.
 func BenchmarkFleet(b *testing.B) {
 	for _, machines := range []int{100, 1_000, 10_000, 100_000} {
 		if machines > 10_000 && testing.Short() {

@@ -11,7 +11,6 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/tui"
 )
@@ -43,7 +42,7 @@ func sitAtFiles(t *testing.T, lang diag.Language, files map[string]string) *driv
 				return tui.InitPlan{LacksStart: unknown}, err
 			}
 			return tui.InitPlan{
-				Root: p.dir, New: plan.New, Changed: plan.Changed(), Report: i18n.RawAll(plan.Report()), Apps: plan.App.Apps,
+				Root: p.dir, New: plan.New, Changed: plan.Changed(), Report: plan.Report(), Apps: plan.App.Apps,
 				Apply: func() error { return plan.Apply(ctx) },
 			}, nil
 		},

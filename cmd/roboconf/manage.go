@@ -30,7 +30,7 @@ func manageCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func serveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
 		Use: reach.ServeWord + " APPLICATION", Hidden: true, Short: "Answer a client on another host",
-		Args: cobra.ExactArgs(1),
+		Args: cli.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			g, err := h.LocalGateway(args[0])
 			if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/near"
 )
@@ -93,7 +94,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	missing, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok {
-		return i18n.Errorf("%w; %s", err, advice)
+		return i18n.Errorf("%s; %s", cli.FlagMistake(err), advice)
 	}
 	if before := cmd.Flags().Args(); len(before) > 0 && !cmd.HasParent() {
 		if err := rootArguments(cmd, before[:1]); err != nil {
@@ -106,7 +107,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	} else if name := similarFlag(cmd, typed); name != "" {
 		advice = i18n.Textf("did you mean --%s?", name)
 	}
-	return i18n.Errorf("%w; %s", err, advice)
+	return i18n.Errorf("%s; %s", cli.FlagMistake(err), advice)
 }
 
 // similarFlag returns the flag of a command that an unknown one may stand for; "" if there is none.

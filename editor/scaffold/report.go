@@ -15,7 +15,7 @@ import (
 )
 
 // Summary returns the lines that describe a conversion: its services, their mounts, and the findings.
-func Summary(app *compose.Application) []string {
+func Summary(app *compose.Application) []i18n.Text {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, s := range app.Services {
@@ -36,21 +36,19 @@ func Summary(app *compose.Application) []string {
 		fmt.Fprintf(w, "  %s\t%s\t%s\n", s.Name, from, strings.Join(details, ", "))
 	}
 	_ = w.Flush() // a builder does not fail
-	lines := []string{fmt.Sprintf("%s, from %s:", app.Name, strings.Join(app.Sources, " and "))}
-	if app.Language != "" {
-		lines[0] += " " + app.Language
-	}
+	title := i18n.Textf("%s, from %s:", app.Name, i18n.Join(" and ", i18n.RawAll(app.Sources)...))
+	lines := []i18n.Text{i18n.Join(" ", title, i18n.Raw(app.Language))}
 	for line := range strings.Lines(b.String()) {
-		lines = append(lines, strings.TrimRight(line, " \n"))
+		lines = append(lines, i18n.Raw(strings.TrimRight(line, " \n")))
 	}
 	if app.Balancer != compose.NoBalancer && len(app.Data) > 0 {
-		lines = append(lines, string(app.Balancer)+" answers 503 during a change, because a program with volumes gets no copy")
+		lines = append(lines, i18n.Textf("%s answers 503 during a change, because a program with volumes gets no copy", app.Balancer))
 	} else if app.Balancer != compose.NoBalancer {
-		lines = append(lines, string(app.Balancer)+" keeps the port open during a change (to do without: --balancer none)")
+		lines = append(lines, i18n.Textf("%s keeps the port open during a change (to do without: --balancer none)", app.Balancer))
 	}
 	lines = append(lines, bindings(app)...)
 	if len(app.Data) > 0 {
-		lines = append(lines, "kept in volumes: "+strings.Join(app.Data, ", "))
+		lines = append(lines, i18n.Textf("kept in volumes: %s", strings.Join(app.Data, ", ")))
 	}
 	var mounts []string
 	for _, s := range app.Services {
@@ -59,9 +57,9 @@ func Summary(app *compose.Application) []string {
 		}
 	}
 	if mounts != nil {
-		lines = append(append(lines, "mounts:"), mounts...)
+		lines = append(append(lines, "mounts:"), i18n.RawAll(mounts)...)
 	}
-	return append(lines, Findings(app)...)
+	return append(lines, i18n.RawAll(Findings(app))...)
 }
 
 // shortened returns the beginning of a command, so that its row fits on a screen of 80 columns.
@@ -73,19 +71,19 @@ func shortened(command string) string {
 }
 
 // bindings returns the lines that name the services of the program, with the reason and the variables of each.
-func bindings(app *compose.Application) (lines []string) {
-	title := "services:"
+func bindings(app *compose.Application) (lines []i18n.Text) {
+	title := i18n.Text("services:")
 	for _, b := range app.Bindings {
-		line := "  " + cmp.Or(b.Server, string(b.Service))
+		line := i18n.Raw("  " + cmp.Or(b.Server, string(b.Service)))
 		if b.Driver != "" {
-			line, title = line+", for "+b.Driver+" in "+b.At.File, "services (to choose others, or none: --needs):"
+			line, title = i18n.Textf("%s, for %s in %s", line, b.Driver, b.At.File), "services (to choose others, or none: --needs):"
 		}
-		lines = append(lines, line+": "+strings.Join(slices.Concat(b.Variables, b.Addresses), ", "))
+		lines = append(lines, i18n.Textf("%s: %s", line, strings.Join(slices.Concat(b.Variables, b.Addresses), ", ")))
 	}
 	if lines == nil {
 		return nil
 	}
-	return append([]string{title}, lines...)
+	return append([]i18n.Text{title}, lines...)
 }
 
 // namedServices is how many services one finding names.
@@ -130,20 +128,20 @@ func Findings(app *compose.Application) (lines []string) {
 func readme(app *compose.Application) string {
 	return fmt.Sprintf("# %s\n\nEach service is a component on its own machine. Its settings are in "+
 		"`graph/COMPONENT/recipe.properties`.\n\n    roboconf check .\n    roboconf sim .\n    roboconf up .\n\n"+
-		"## The conversion\n\n    %s\n", app.Name, strings.Join(Summary(app), "\n    "))
+		"## The conversion\n\n    %s\n", app.Name, strings.Join(i18n.Strings(Summary(app)), "\n    "))
 }
 
 // Report returns the summary of the conversion, and for an existing model the difference.
-func (p *Plan) Report() []string {
+func (p *Plan) Report() []i18n.Text {
 	lines := Summary(p.App)
 	for _, c := range p.Changes {
 		name := workspace.ModelFolder + "/" + c.Name
 		unified := strings.ReplaceAll(text.Unified(c.Before, c.After), "\r", "")
-		lines = append(lines, "--- "+name, "+++ "+name)
-		lines = append(lines, strings.Split(strings.TrimSuffix(unified, "\n"), "\n")...)
+		lines = append(lines, i18n.Textf("--- %s", name), i18n.Textf("+++ %s", name))
+		lines = append(lines, i18n.RawAll(strings.Split(strings.TrimSuffix(unified, "\n"), "\n"))...)
 	}
 	for _, conflict := range p.Conflicts {
-		lines = append(lines, strings.Split(conflict, "\n")...)
+		lines = append(lines, i18n.RawAll(strings.Split(conflict, "\n"))...)
 	}
 	return lines
 }

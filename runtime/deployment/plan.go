@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -268,18 +267,6 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 		others, _ := f.OnHost().List() // some may be damaged
 		c.Notes = append(c.Notes, planline.Notes(f.duplicateNotes(others))...)
 	}
-}
-
-// templateNotes returns the notes of a template. They are not translated, because its lock file stores them.
-func templateNotes(t *template.Template) (notes []planline.Line) {
-	for _, note := range t.Notes {
-		line := planline.Notef("%s", note)
-		if strings.HasPrefix(note, template.WarningMark) {
-			line.Kind = planline.Warning
-		}
-		notes = append(notes, line)
-	}
-	return notes
 }
 
 // difference returns the steps from a deployment to its files.

@@ -1,8 +1,6 @@
 package whatif
 
 import (
-	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -41,27 +39,28 @@ func JSON(o Outcome) OutcomeJSON {
 // virtual formats a duration of virtual time.
 func virtual(d time.Duration) string { return strings.TrimSpace(trace.Seconds(d)) }
 
-// Write prints an outcome. started is the number of started instances before the change.
-func Write(w io.Writer, o Outcome, started int) error {
-	var b strings.Builder
-	switch {
-	case o.Refused != "":
-		fmt.Fprintf(&b, "It would be rejected: %s\n", o.Refused)
-	case len(o.Effects) == 0:
-		b.WriteString("It makes no difference.\n")
-	default:
-		fmt.Fprintf(&b, "Before, %d of %d are started; afterwards, %d", started, o.OfBefore, o.Started)
-		if o.Of != o.OfBefore {
-			fmt.Fprintf(&b, " of %d", o.Of)
-		}
-		fmt.Fprintf(&b, ". It takes %s.\n", virtual(o.Lasts))
-	}
+// Lines describes an outcome. started is the number of started instances before the change.
+func Lines(o Outcome, started int) []i18n.Text {
+	lines := []i18n.Text{headline(o, started)}
 	for _, e := range o.Effects {
-		fmt.Fprintf(&b, "  %s %s\n", e.Path, e.Text(virtual))
+		lines = append(lines, i18n.Textf("  %s %s", e.Path, e.Text(virtual)))
 	}
 	if o.Visitor != nil && len(o.Effects) > 0 {
-		fmt.Fprintf(&b, "For visitors: %s.\n", o.Visitor)
+		lines = append(lines, i18n.Textf("For visitors: %s.", o.Visitor))
 	}
-	_, err := io.WriteString(w, b.String())
-	return err
+	return lines
+}
+
+func headline(o Outcome, started int) i18n.Text {
+	switch {
+	case o.Refused != "":
+		return i18n.Textf("It would be rejected: %s", o.Refused)
+	case len(o.Effects) == 0:
+		return "It makes no difference."
+	}
+	after := i18n.Textf("%d", o.Started)
+	if o.Of != o.OfBefore {
+		after = i18n.Textf("%d of %d", o.Started, o.Of)
+	}
+	return i18n.Textf("Before, %d of %d are started; afterwards, %s. It takes %s.", started, o.OfBefore, after, virtual(o.Lasts))
 }

@@ -1,23 +1,23 @@
 package phrase
 
 import (
-	"fmt"
 	"maps"
 	"reflect"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/scalar"
 )
 
 // Kind says how an argument is read and written.
 type Kind struct {
-	Placeholder string // in the syntax for users; "" for the name of the field
-	Expected    string // the message when the text is wrong
-	Start       string // of every text, so that a wrong one is noticed early; "" for any
-	Blanks      bool   // the text may contain blanks
-	Compound    bool   // the text may have several words, such as "1 h 30 min", and Read recognises where it ends
+	Placeholder string    // in the syntax for users; "" for the name of the field
+	Expected    i18n.Text // the message when the text is wrong
+	Start       string    // of every text, so that a wrong one is noticed early; "" for any
+	Blanks      bool      // the text may contain blanks
+	Compound    bool      // the text may have several words, such as "1 h 30 min", and Read recognises where it ends
 	Read        func(v reflect.Value, text string) bool
 	Write       func(v reflect.Value) string // "" when there is no text for v
 }
@@ -74,7 +74,7 @@ func readString(v reflect.Value, text string) bool {
 
 // Number returns the kind of whole numbers in a range.
 func Number(least, most int) Kind {
-	return placeholder("N", Of(fmt.Sprintf("a number from %d to %d is needed here", least, most), func(text string) (int, bool) {
+	return placeholder("N", Of(i18n.Textf("a number from %d to %d is needed here", least, most), func(text string) (int, bool) {
 		n, err := strconv.Atoi(text)
 		return n, err == nil && n >= least && n <= most
 	}, strconv.Itoa))
@@ -92,7 +92,7 @@ func Compound(k Kind) Kind {
 }
 
 // Of returns the kind of a type whose text is one word.
-func Of[T any](expected string, read func(text string) (T, bool), write func(T) string) Kind {
+func Of[T any](expected i18n.Text, read func(text string) (T, bool), write func(T) string) Kind {
 	return Kind{
 		Expected: expected,
 		Read: func(v reflect.Value, text string) bool {
@@ -105,7 +105,7 @@ func Of[T any](expected string, read func(text string) (T, bool), write func(T) 
 }
 
 // Several returns the kind of a text that sets several fields of T. Its argument names no field: {:kind}.
-func Several[T any](placeholder, expected string, blanks bool, read func(to *T, text string) bool, write func(T) string) Kind {
+func Several[T any](placeholder string, expected i18n.Text, blanks bool, read func(to *T, text string) bool, write func(T) string) Kind {
 	return Kind{
 		Placeholder: placeholder, Expected: expected, Blanks: blanks,
 		Read:  func(v reflect.Value, text string) bool { return read(v.Addr().Interface().(*T), text) },

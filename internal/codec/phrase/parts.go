@@ -77,7 +77,7 @@ func (p *phrase) syntax() string {
 // failure is a mistake of one phrase. Without a message, a word of the phrase is missing.
 type failure struct {
 	at       int
-	message  string
+	message  i18n.Text
 	argument bool // an argument is wrong, so the words before it are right
 }
 

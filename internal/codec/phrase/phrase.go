@@ -145,7 +145,7 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 		return &Mistake{at, i18n.Textf("%q is unknown: write %s", verb, strings.Join(verbs, ", ")), false}
 	}
 	last := slices.MaxFunc(problems, func(a, b failure) int { return cmp.Compare(a.at, b.at) }).at
-	var arguments, all []string
+	var arguments, all []i18n.Text
 	for _, w := range problems {
 		if w.at != last {
 			continue
@@ -155,10 +155,10 @@ func explain(verb, text string, problems []failure, near, verbs []string) *Mista
 			arguments = append(arguments, w.message)
 		}
 	}
-	for _, messages := range [][]string{arguments, all} {
+	for _, messages := range [][]i18n.Text{arguments, all} {
 		slices.Sort(messages)
 		if messages = slices.Compact(messages); len(messages) == 1 && messages[0] != "" {
-			return &Mistake{last, i18n.Raw(messages[0]), false}
+			return &Mistake{last, messages[0], false}
 		}
 		if len(messages) > 0 {
 			break

@@ -36,7 +36,7 @@ func listenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"An environment has this in its file, which push applies: manager.listen, manager.url,\n" +
 			"manager.tls.certificate, manager.tls.key and manager.historical.",
 		Example: "  roboconf manage listen 0.0.0.0:8181\n  roboconf manage listen --at staging --format pem > manager.pem",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l, err := listenAs(cmd, s, h, q, args)
 			if err != nil {

@@ -30,7 +30,7 @@ func LoginCommand(s cli.Streams) *cobra.Command {
 			"Outside of the folder of an application, the login is for commands that name applications by name.\n" +
 			"A CI job can set ROBOCONF_MANAGER, ROBOCONF_TOKEN and ROBOCONF_FINGERPRINT instead.",
 		Example: "  roboconf login https://ops.example.org:8443 --at staging",
-		Args:    cobra.ExactArgs(1),
+		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := namedByFlags(cmd)
 			if err != nil {

@@ -32,7 +32,7 @@ func OpenCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"A manager on another host is reached through a tunnel until Ctrl-C, and opens no port for that.",
 		Example: "  roboconf open\n  roboconf open /back/mysql --view logs --at staging\n" +
 			"  roboconf open --role reader --print",
-		Args: cobra.MaximumNArgs(2),
+		Args: cli.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 || len(args) > 0 && !strings.HasPrefix(args[0], "/") {
 				return i18n.Errorf("%q names no application; name one, then at most one instance, such as /vm/server",

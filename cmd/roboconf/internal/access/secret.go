@@ -22,7 +22,7 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Args: cobra.NoArgs,
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "set NAME", Short: "Store a secret, typed in or read from the standard input", Args: cobra.ExactArgs(1),
+		Use: "set NAME", Short: "Store a secret, typed in or read from the standard input", Args: cli.ExactArgs(1),
 		Example: "  roboconf secret set aws\n  pass show aws | roboconf secret set aws",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := h.ConnectHost(cmd, s)
@@ -45,7 +45,7 @@ func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return err
 		},
 	}, &cobra.Command{
-		Use: "remove NAME...", Short: "Delete secrets", Args: cobra.MinimumNArgs(1),
+		Use: "remove NAME...", Short: "Delete secrets", Args: cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := h.ConnectHost(cmd, s)
 			if err != nil {

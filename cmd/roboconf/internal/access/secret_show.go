@@ -25,7 +25,7 @@ func showSecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Prints the value of a variable that is declared with random[secret]. Without arguments, lists the instances and\n" +
 			"variables that have one, without the values. It also works after down, as long as the data are kept.",
 		Example: "  roboconf secret show\n  roboconf secret show /postgresql/server/shop --at staging",
-		Args:    cobra.MaximumNArgs(2),
+		Args:    cli.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := h.ConnectCommand(deployment.In(cmp.Or(site, appdir.Current()), at))
 			if err != nil {

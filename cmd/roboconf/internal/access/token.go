@@ -52,7 +52,7 @@ func tokenAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Prints a new token. The manager only keeps its hash. Without manager.listen, it begins to listen on\n" +
 			"loopback.\n" + rolesHelp,
 		Example: "  roboconf token add ci --role author --expires 90d --at staging",
-		Args:    cobra.ExactArgs(1),
+		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := h.SiteToChange(cmd, s)
 			if err != nil {
@@ -135,7 +135,7 @@ func tokenRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove NAME...",
 		Short: "Remove tokens, and log their browsers out at once",
-		Args:  cobra.MinimumNArgs(1),
+		Args:  cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := h.SiteToChange(cmd, s)
 			if err == nil {

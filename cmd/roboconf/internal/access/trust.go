@@ -75,7 +75,7 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	at := ""
 	cmd := &cobra.Command{
-		Use: "add [DIR]", Short: "Trust a folder: show how its application uses this host, and allow it", Args: cobra.MaximumNArgs(1),
+		Use: "add [DIR]", Short: "Trust a folder: show how its application uses this host, and allow it", Args: cli.MaximumNArgs(1),
 		Example: "  roboconf trust add shop\n  roboconf trust add shop --at staging",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := workspace.ProjectOf(appdir.Of(args))

@@ -135,7 +135,7 @@ func AddCommand(s cli.Streams) *cobra.Command {
 			"https://example.org/ops.git//search@v1.2.0.",
 		Example: "  roboconf add postgresql --for Shop\n  roboconf add redis --for ShopWeb --on /back\n" +
 			"  roboconf add app Shop --needs sql,cache",
-		Args:              cobra.MinimumNArgs(1),
+		Args:              cli.MinimumNArgs(1),
 		ValidArgsFunction: completePackages,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.change(cmd.Context(), s, false, func(d *edit.Draft) error {
@@ -178,7 +178,7 @@ If Debian's packages are enough, the source is copied to the machines, which may
 with the dependencies, as after roboconf init, and the drivers among them suggest the services.`,
 		Example: "  roboconf add app Shop --source src --needs sql,cache,amqp --count 2\n" +
 			"  roboconf add app --needs mariadb --packages python3-django --cron 'report=0 6 * * *'",
-		Args: cobra.MaximumNArgs(1),
+		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.app.Name = strings.Join(args, "")
 			if cmd.Flags().Changed("count") && o.app.Count < 1 {

@@ -35,7 +35,7 @@ func GraphCommand(s cli.Streams) *cobra.Command {
 			"Without instances, or with --types, draws the components. FILE is a Compose file (- for the standard input):\n" +
 			"its services are drawn, and no application is created.",
 		Example: "  roboconf graph --format svg samples/lamp > lamp.svg\n  roboconf graph --types samples/lamp\n  roboconf graph compose.yaml",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, appdir.Of(args))
 		},

@@ -88,7 +88,7 @@ func showPackageCommand(s cli.Streams) *cobra.Command {
 		Short:             "Print the page of a package",
 		Long:              "Prints what a package gives, its variables and its limits. The copy of the application comes first.",
 		Example:           "  roboconf packages show postgresql",
-		Args:              cobra.ExactArgs(1),
+		Args:              cli.ExactArgs(1),
 		ValidArgsFunction: completePackages,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ref, err := catalogue.ParseRef(args[0])
@@ -143,7 +143,7 @@ func restoreCommand(s cli.Streams) *cobra.Command {
 		Short:   "Undo edits in the folder of a package",
 		Long:    "Fetches the version that packages.lock names again, shows the difference, and asks.",
 		Example: "  roboconf packages restore redis",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			restore := func(d *edit.Draft, name string) error { return d.Restore(cmd.Context(), name) }
 			return o.change(cmd.Context(), s, true, eachPackage(args, restore))
@@ -161,7 +161,7 @@ func removePackageCommand(s cli.Streams) *cobra.Command {
 		Long: "Removes a package from the files, with its instances, machines and commands, after a diff and a question. The next up or\n" +
 			"push removes what runs. Data in volumes stay until roboconf volume remove.",
 		Example: "  roboconf packages remove redis",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.change(cmd.Context(), s, true, eachPackage(args, (*edit.Draft).Remove))
 		},

@@ -75,7 +75,7 @@ type listedEnvironment struct {
 func envListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
-		Use: "list [DIR]", Short: "List the environments of an application", Args: cobra.MaximumNArgs(1),
+		Use: "list [DIR]", Short: "List the environments of an application", Args: cli.MaximumNArgs(1),
 		Example: "  roboconf env list --format json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args)
@@ -144,7 +144,7 @@ func writeEnvironments(s cli.Streams, dir string, list []listedEnvironment) erro
 
 func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use: "prices NAME [DIR]", Short: "Fetch the prices for an environment again", Args: cobra.RangeArgs(1, 2),
+		Use: "prices NAME [DIR]", Short: "Fetch the prices for an environment again", Args: cli.RangeArgs(1, 2),
 		Long: "Fetches today's prices from Amazon or Azure, for example after you changed a size, and writes them\n" +
 			"into .roboconf/prices with their date. Comments and the prices that you added or changed are kept.",
 		Example: "  roboconf env prices staging", ValidArgsFunction: appdir.CompleteEnvironmentName,
@@ -162,7 +162,7 @@ func envPricesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 func envRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return &cobra.Command{
-		Use: "remove NAME [DIR]", Short: "Delete the files of an environment", Args: cobra.RangeArgs(1, 2),
+		Use: "remove NAME [DIR]", Short: "Delete the files of an environment", Args: cli.RangeArgs(1, 2),
 		Long: "Deletes the file of an environment, and its targets unless another environment uses them. Prices and\n" +
 			"secrets are kept. It refuses while the application is deployed there, or has volumes in its cloud or cluster.",
 		Example: "  roboconf env remove staging", ValidArgsFunction: appdir.CompleteEnvironmentName,
@@ -201,7 +201,7 @@ func envRoleCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Prints the account of the manager, its Role and their binding as YAML, for an administrator of the cluster.\n" +
 			"A user who may create Roles in the namespace does not need this: push creates them, and destroy removes them.",
 		Example: "  roboconf env role prod | kubectl apply -f -",
-		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
+		Args:    cli.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args[1:])
 			if err != nil {

@@ -40,7 +40,7 @@ func envAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"  roboconf env add demo --on azure --region westeurope --expires 2d --allow 203.0.113.0/24\n" +
 			"  roboconf env add prod --on kubernetes --namespace shop --publish NodePort\n" +
 			"  roboconf env add office --on ssh --hosts web1,web2,admin@db",
-		Args: cobra.RangeArgs(1, 2),
+		Args: cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			a, err := envApplication(cmd, s, h, args[1:])
 			if err != nil {

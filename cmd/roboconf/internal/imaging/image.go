@@ -57,7 +57,7 @@ func imageBuild(s cli.Streams) *cobra.Command {
 			"base image that contains nothing of this host.\n" +
 			"Prints the tags.",
 		Example: "  roboconf image build samples/lamp\n  roboconf image build --packages haproxy,tomcat10",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			images := []docker.Image{docker.MachineImage("", packages)}
 			if len(args) > 0 && packages != nil {
@@ -185,7 +185,7 @@ func imageSave(s cli.Streams) *cobra.Command {
 		Short:   "Save the images of an application to a file",
 		Long:    "Saves the images for the machines of an application to one compressed file, for hosts without network.",
 		Example: "  roboconf image save lamp.tar.gz samples/lamp",
-		Args:    cobra.RangeArgs(1, 2),
+		Args:    cli.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			images, err := imagesOf(s, appdir.Of(args[1:]))
 			if err != nil {
@@ -210,7 +210,7 @@ func imageLoad(s cli.Streams) *cobra.Command {
 		Use:     "load FILE",
 		Short:   "Load images from a file written by save",
 		Example: "  roboconf image load lamp.tar.gz",
-		Args:    cobra.ExactArgs(1),
+		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f, err := os.Open(args[0])
 			if err != nil {
@@ -234,7 +234,7 @@ func imageRemove(s cli.Streams) *cobra.Command {
 		Use:     "remove TAG...",
 		Short:   "Remove images built for machines",
 		Example: "  roboconf image remove roboconf/machine:haproxy_tomcat10",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
 				for _, tag := range args {

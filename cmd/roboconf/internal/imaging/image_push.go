@@ -34,7 +34,7 @@ func imagePush(s cli.Streams) *cobra.Command {
 			"the environment. Machines of Kubernetes and Swarm then start without installing packages.\n" +
 			"It runs docker push, so the logins of docker apply. Prints the names of the images.",
 		Example: "  roboconf image push prod",
-		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
+		Args:    cli.RangeArgs(1, 2), ValidArgsFunction: appdir.CompleteEnvironmentName,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := appdir.Of(args[1:])
 			e, err := environment.Read(dir, args[0])

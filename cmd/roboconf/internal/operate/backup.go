@@ -38,7 +38,7 @@ type backupOptions struct {
 }
 
 func (o *backupOptions) addFlags(cmd *cobra.Command, s cli.Streams) *cobra.Command {
-	cmd.Args = cobra.ExactArgs(1)
+	cmd.Args = cli.ExactArgs(1)
 	cmd.Flags().StringVar(&o.site, "site", "", "the application; by default the current folder")
 	cmd.Flags().StringVar(&o.passphraseFile, "passphrase-file", "", "a file with the passphrase of the backup")
 	reach.InEnvironments(s, cmd)

@@ -43,7 +43,7 @@ func LettersCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 	list.Flags().IntVar(&o.most, "most", 100, "maximum number to list")
 	show := &cobra.Command{
-		Use: "show REF...", Short: "Show dead letters and their content", Args: cobra.MinimumNArgs(1),
+		Use: "show REF...", Short: "Show dead letters and their content", Args: cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, h, api.LetterRequest{Do: "show", Names: args})
 		},

@@ -28,7 +28,7 @@ func DoCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			reach.ConfirmHelp +
 			"The command ends when the manager has accepted the operation; roboconf status shows the progress.",
 		Example: "  roboconf do stop /back/mysql\n  roboconf do --site Lamp deploy all",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cli.MinimumNArgs(1),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveNoFileComp

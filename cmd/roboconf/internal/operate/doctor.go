@@ -29,7 +29,7 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"run there, with the files and the access to hosts that a push gives it; both are taken back unless the application is deployed.\n" +
 			"Exit code: 0 no problem, 1 problems found.",
 		Example: "  roboconf doctor\n  roboconf doctor --format json\n  roboconf doctor --at staging",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write := map[string]func(cli.Streams,
 				[]api.Requirement) error{"text": writeHealth, "json": writeHealthJSON}[format]

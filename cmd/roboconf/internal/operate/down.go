@@ -39,7 +39,7 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe of an environment failed,\n" +
 			"2 the command failed.",
 		Example: "  roboconf down samples/lamp\n  roboconf down Lamp",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return takeDown(cmd, s, h, args, volumes)
 		},
@@ -209,7 +209,7 @@ func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			reach.ConfirmHelp +
 			"Exit code: 0 everything is removed, 1 another deployment may be meant, or a recipe failed, 2 the command failed.",
 		Example: "  roboconf destroy samples/lamp --at staging",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if _, environment := deployment.SplitReference(appdir.Of(args)); environment == "" {
 				return i18n.Errorf("name an environment with --at; roboconf down removes what runs on this host")

@@ -32,7 +32,7 @@ func DriftCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Replacing a machine interrupts the application; the command waits until that serves again.\n" + reach.ConfirmHelp +
 			"Exit code: 0 nothing was changed, 1 there are differences, or something did not start after --replace.",
 		Example: "  roboconf drift --at staging\n  roboconf drift --at staging --replace /vm",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f, err := h.FindDeployed(cmd.Context(), appdir.Of(args))
 			if err != nil {

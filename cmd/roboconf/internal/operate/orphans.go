@@ -33,7 +33,7 @@ func OrphansCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Hosts that do not answer are named after the list.\n" +
 			"Exit code: 0 there are none, 1 there are some, 2 a host could not be asked, or the command failed.",
 		Example: "  roboconf orphans --at staging",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			_, list, err := orphansOf(cmd, s, h, appdir.Of(args))
 			if err := writeOrphans(s, format, list, err); err != nil {
@@ -58,7 +58,7 @@ func CleanCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Removes what roboconf orphans lists, after a question. Volumes with data for the next machine stay, unless you add --kept.\n" +
 			"What another manager made stays, unless you add --lost with the name that roboconf orphans shows: do that if its host is gone for good.",
 		Example: "  roboconf clean --at staging\n  roboconf clean --at staging --lost shop-1a2b3c4d",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, list, listErr := orphansOf(cmd, s, h, appdir.Of(args))
 			q.Orphans = slices.DeleteFunc(list, func(o api.Orphan) bool { return !q.Allows(o) })

@@ -41,7 +41,7 @@ func RulesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"A new rule only observes: it reports when it would run, until you accept it.\n" +
 			"Exit code: 0 the manager runs, 1 it does not, 2 the deployment cannot be read.",
 		Example: "  roboconf rules samples/lamp\n  roboconf do accept rules tomcats\n  roboconf do freeze rules",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd.Context(), s, h, args)
 		},
@@ -129,7 +129,7 @@ func RunCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"With --wait, it is also 1 if an instance does not reach the requested state in time.",
 		Example: "  roboconf run --plan backup\n  roboconf run --site shop backup\n" +
 			"  roboconf run --wait 5m backup\n  roboconf run @test-alarm",
-		Args: cobra.MinimumNArgs(1),
+		Args: cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			given := map[string]string{}
 			for _, a := range args[1:] {

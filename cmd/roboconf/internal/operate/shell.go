@@ -25,7 +25,7 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "Opens a shell on the machine of the instance at PATH, as root, or runs a program there. A machine that is a container has its own\n" +
 			"file system; a machine that is a process has a folder of this host. The exit code is that of the program.",
 		Example: "  roboconf shell /app1\n  roboconf shell --site Lamp /back/mysql -- mysql -e 'show databases'",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			d, err := h.Site(cmd.Context(), named)
 			if err != nil {

@@ -47,7 +47,7 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	}
 	cli.FormatFlag(list, &format, "text or json", "text", "json")
 	cmd.AddCommand(list, &cobra.Command{
-		Use: "remove NAME...", Short: "Remove volumes and their content", Args: cobra.MinimumNArgs(1),
+		Use: "remove NAME...", Short: "Remove volumes and their content", Args: cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := h.ConnectHost(cmd, s)
 			if err != nil {

@@ -48,7 +48,7 @@ func InitCommand(s cli.Streams) *cobra.Command {
 		Long:  initLong,
 		Example: "  roboconf init\n  roboconf init --needs postgresql,redis --start 'gunicorn shop.wsgi'\n" +
 			"  roboconf init --from compose.yaml --from compose.dev.yaml\n  roboconf init --from Dockerfile --port 3000",
-		Args: cobra.MaximumNArgs(1),
+		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("port") && o.Port == 0 {
 				return i18n.Errorf("--port 0: use a port from 1 to 65535")
@@ -135,7 +135,7 @@ func (o initOptions) write(ctx context.Context, s cli.Streams, root string) erro
 			return CreationError(s, p.Model, err)
 		}
 	}
-	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(append(p.Report(), s.Text(p.Outcome(!o.dryRun))), "\n"))
+	_, err = fmt.Fprintln(s.Cleaned().Out, strings.Join(s.Texts(append(p.Report(), p.Outcome(!o.dryRun))...), "\n"))
 	return err
 }
 
@@ -309,7 +309,7 @@ func ForTerminal(s cli.Streams, offered string) *tui.Projects {
 			return tui.InitPlan{LacksStart: unknown}, err
 		}
 		return tui.InitPlan{
-			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: i18n.RawAll(p.Report()),
+			Root: root, New: p.New, Changed: p.Changed(), Apps: p.App.Apps, Report: p.Report(),
 			Apply: func() error { return CreationError(s, p.Model, p.Apply(ctx)) },
 		}, nil
 	}

@@ -32,7 +32,7 @@ func NewCommand(s cli.Streams) *cobra.Command {
 			"In the folder of a project, it does what roboconf init does. If that has a Procfile, but no Compose\n" +
 			"file and no Dockerfile, it adds an empty model beside your files, for roboconf add app.",
 		Example: "  roboconf new shop\n  roboconf new .\n  roboconf new shop --from lamp\n  roboconf new shop --from-compose compose.yaml",
-		Args:    cobra.ExactArgs(1),
+		Args:    cli.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.meansInit(cmd, args[0]) {
 				return initOptions{InitOptions: scaffold.InitOptions{From: o.compose}}.run(cmd.Context(), s, args[0])

@@ -25,7 +25,7 @@ func (o newOptions) fromCompose(ctx context.Context, s cli.Streams, dir string) 
 	if err := scaffold.FromCompose(dir, app); err != nil {
 		return CreationError(s, dir, err)
 	}
-	for _, line := range scaffold.Summary(app) {
+	for _, line := range s.Texts(scaffold.Summary(app)...) {
 		s.Say("%s", line)
 	}
 	s.Say("created %s; open it with: roboconf %s", dir, shellword.File(dir))

@@ -34,7 +34,7 @@ func CalibrateCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Your own lines and comments are kept: only lines with the comment \"measured\" are replaced.\n" +
 			"Prints what changed, and when the simulation now expects everything to be started.",
 		Example: "  roboconf up --until started samples/lamp\n  roboconf calibrate samples/lamp\n  roboconf sim samples/lamp",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			what := appdir.Of(args)
 			f, err := h.FindDeployed(cmd.Context(), deployment.In(what, at))

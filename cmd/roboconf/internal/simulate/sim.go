@@ -50,7 +50,7 @@ func SimCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf sim samples/lamp\n  roboconf sim --flapping samples/lamp\n" +
 			"  roboconf sim --seed 7 --scenario late.story --trace run.jsonl samples/lamp\n" +
 			"  roboconf sim --from ../released --to prod .",
-		Args: cobra.MaximumNArgs(1),
+		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := o.check(cmd); err != nil {
 				return err

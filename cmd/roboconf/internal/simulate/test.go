@@ -63,7 +63,7 @@ func TestCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Exit code: 0 nothing was found, 1 a scenario failed or something was found, 2 the test could not run.",
 		Example: "  roboconf test samples/lamp\n  roboconf test --time 2m --open\n" +
 			"  roboconf test --stories 500 --junit report.xml",
-		Args: cobra.MaximumNArgs(1),
+		Args: cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch given := cmd.Flags().Changed; {
 			case given("stories") && o.stories < 1:

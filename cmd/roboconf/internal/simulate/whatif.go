@@ -3,6 +3,7 @@ package simulate
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -34,7 +35,7 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"CHANGE is a line of a scenario, as for roboconf sim.\n" +
 			"Exit code: 0 the change was tried, 1 it would be rejected, 2 it could not be tried.",
 		Example: "  roboconf what-if samples/lamp stop /back/mysql\n  roboconf what-if samples/lamp load /front/haproxy sessions 500 shared by Tomcat\n  roboconf what-if Lamp crash /app1",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				return i18n.Errorf("name a change, such as stop /back/mysql; usage: roboconf %s", cmd.Use)
@@ -50,7 +51,7 @@ func WhatIfCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if format == "json" {
 				err = cli.WriteJSON(s.Out, whatif.JSON(outcome), "")
 			} else {
-				err = whatif.Write(s.Cleaned().Out, outcome, started)
+				_, err = fmt.Fprintln(s.Cleaned().Out, s.Text(i18n.Join("\n", whatif.Lines(outcome, started)...)))
 			}
 			if err == nil && outcome.Refused != "" {
 				return cli.ErrProblems

@@ -27,7 +27,7 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"environment, --upgrade or --apply.\n" +
 			"Exit code: 0 everything is started, 1 it is not, 2 there is nothing to return to, or the command could not run.",
 		Example: "  roboconf back samples/lamp\n  roboconf back --at staging\n  roboconf back --release 3",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if o.release < 1 && cmd.Flags().Changed("release") {
 				return i18n.Errorf("--release needs a number from 1 on; roboconf history lists them")

@@ -39,7 +39,7 @@ func DiffCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func planning(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
 	o.plan, o.beat, o.grace = true, time.Second, removal.Grace
 	to := ""
-	cmd.Args = cobra.MaximumNArgs(1)
+	cmd.Args = cli.MaximumNArgs(1)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return o.push(cmd, s, appdir.Of(args), to, false) }
 	o.environmentFlags(cmd, &to)
 	if !o.diff {

@@ -30,7 +30,7 @@ func LearnCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"Without the number or name of an exercise, shows the list. It works offline, and your progress is saved.\n" +
 			"You can also write exercises and share them as one file: see docs/learn.md.",
 		Example: "  roboconf learn\n  roboconf learn 3\n  roboconf learn workshop.exercises 1",
-		Args:    cobra.MaximumNArgs(2),
+		Args:    cli.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c, err := chosenCourse(args)
 			if err != nil {
@@ -115,7 +115,7 @@ func learnList(s cli.Streams) *cobra.Command {
 		Use:     "list [FILE|DIR]",
 		Short:   "List the exercises and show which are solved",
 		Example: "  roboconf learn list\n  roboconf learn list --lang fr workshop.exercises",
-		Args:    cobra.MaximumNArgs(1),
+		Args:    cli.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			c := course.Own()
 			if len(args) > 0 {
@@ -166,7 +166,7 @@ func learnCheck(s cli.Streams) *cobra.Command {
 		Long: "Reads the exercises and tries each one: the start must not be solved, the solution must be.\n" +
 			"Exit code: 0 all exercises work, 1 problems found, 2 the exercises could not be read.",
 		Example: "  roboconf learn check workshop",
-		Args:    cobra.MinimumNArgs(1),
+		Args:    cli.MinimumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			failed := false
 			for _, path := range args {
@@ -209,7 +209,7 @@ func learnPack(s cli.Streams) *cobra.Command {
 		Short:   "Pack exercises into one file",
 		Long:    "Checks the exercises of a folder, then packs them into one file. Open it with roboconf learn FILE.",
 		Example: "  roboconf learn pack workshop\n  roboconf learn workshop.exercises",
-		Args:    cobra.ExactArgs(1),
+		Args:    cli.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := appdir.CheckFolder(args[0]); err != nil {
 				return err
@@ -237,7 +237,7 @@ func learnUnpack(s cli.Streams) *cobra.Command {
 		Use:     "unpack FILE DIR",
 		Short:   "Unpack exercises into a folder, to edit them",
 		Example: "  roboconf learn unpack workshop.exercises mine",
-		Args:    cobra.ExactArgs(2),
+		Args:    cli.ExactArgs(2),
 		RunE: func(_ *cobra.Command, args []string) error {
 			packed, err := os.ReadFile(args[0])
 			if err != nil {
