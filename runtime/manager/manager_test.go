@@ -112,7 +112,9 @@ func TestRename(t *testing.T) {
 	if i := model.Find(d.m.Instances("app"), "/front/tomcat"); i == nil {
 		t.Error("LC-70: the model does not follow")
 	}
-	for _, op := range []manager.Rename{{"/front", "lb-vm"}, {"/front", "a/b"}, {"/front", ""}, {"/nowhere", "x"}} {
+	for _, op := range []manager.Rename{
+		{Path: "/front", Name: "lb-vm"}, {Path: "/front", Name: "a/b"}, {Path: "/front"}, {Path: "/nowhere", Name: "x"},
+	} {
 		if errs := d.do(op); len(errs) != 1 {
 			t.Errorf("LC-70: %+v is answered %v", op, errs)
 		}

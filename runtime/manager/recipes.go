@@ -190,7 +190,7 @@ func (m *Manager) Recipes(name string) []Recipe {
 	}
 	list := make([]Recipe, 0, len(a.recipes))
 	for _, c := range sortedKeys(a.recipes) {
-		list = append(list, Recipe{c, a.recipes[c]})
+		list = append(list, Recipe{Component: c, Files: a.recipes[c]})
 	}
 	return list
 }

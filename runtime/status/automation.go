@@ -113,7 +113,8 @@ func (r RuleStatus) Next(now time.Time, clock func(time.Time) string) []string {
 
 // NextWords says when the rule can run next, and why not now. clock formats a time.
 func (r RuleStatus) NextWords(now time.Time, clock func(time.Time) string) (texts []i18n.Text) {
-	for _, instance := range slices.Sorted(maps.Keys(r.Asks)) {
+	if len(r.Asks) > 0 {
+		instance := slices.Sorted(maps.Keys(r.Asks))[0]
 		if instance == "" {
 			return []i18n.Text{i18n.Textf("asks: %s", r.AskWords(""))}
 		}
