@@ -3,7 +3,6 @@ package release
 import (
 	"slices"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 
@@ -110,7 +109,7 @@ func (w Wanted) Automatic() bool { return w.undoes != 0 }
 func (list List) noVersion() error {
 	for _, r := range slices.Backward(list) {
 		if r.Result == api.ReleaseGood && !r.sameFiles(list.Current()) {
-			return i18n.Errorf("after release %d, %w; to return to it, add --release %[1]d", r.Number, api.ErrNoVersion)
+			return api.ErrNoVersion.Errorf("the last good files are deployed already; for earlier ones, add --release %d", r.Number)
 		}
 	}
 	return api.ErrNoVersion
