@@ -144,7 +144,8 @@ func newApp(name string, t *model.Application) *app {
 	return &app{
 		name: name, descriptor: t.Descriptor, graph: t.Graph,
 		template: TemplateID{Name: t.Descriptor.Name, Version: t.Descriptor.Version},
-		nodes:    make([]node, 0, n), paths: make(map[string]int32, n), bindings: map[string][]string{}, asked: map[string]asked{}, version: 1,
+		nodes:    make([]node, 0, n), paths: make(map[string]int32, n), bindings: map[string][]string{},
+		asked: map[string]asked{}, version: 1,
 		auto: automation.New(t.Scripts), inPlace: t.Rollout,
 	}
 }

@@ -1,0 +1,25 @@
+package release
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+func TestBackAfterARollbackNamesTheEarlierRelease(t *testing.T) {
+	var list List
+	for i, folder := range []string{"first", "second", "typo", "second"} {
+		var r Release
+		r.Number, r.Result, r.Folder = i+1, api.ReleaseGood, folder
+		list = append(list, r)
+	}
+	list[2].Result = api.ReleaseFailed
+	if err := list.noVersion(); !errors.Is(err, api.ErrNoVersion) || !strings.HasSuffix(err.Error(), "--release 1") {
+		t.Errorf("got %v", err)
+	}
+	if err := list[1:].noVersion(); err != api.ErrNoVersion {
+		t.Errorf("without other good files: %v", err)
+	}
+}
