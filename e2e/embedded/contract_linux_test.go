@@ -169,7 +169,7 @@ func TestContract(t *testing.T) {
 		}
 		return targettest.Fixture{
 			New: func(t *testing.T) target.Handler { return open(t) }, Properties: f.properties(agent),
-			Sources: testenv.Path(t, "runtime", "target", "embedded"),
+			Sources: testenv.Path(t, "runtime", "target", "ssh"),
 			Options: target.Options{Limits: target.Limits{
 				Creating: time.Minute, Stopped: time.Minute, Deleting: time.Minute, Missing: time.Second, Unknown: 2 * time.Second, Finish: time.Minute,
 				First: 5 * time.Millisecond, Longest: 100 * time.Millisecond,

@@ -94,7 +94,7 @@ func (p emptyProject) plans(t *testing.T) {
 	typed := p.spec("/vm", "openstack.use-block-storage", "data", "openstack.volume-type.data", "gold")
 	wantText(t, h.Probe(ctx, typed.Properties), "no volume type gold")
 	wantText(t, fmt.Sprint(h.Usages(ctx, p.target)), "floating addresses 50 0 1}] <nil>")
-	wantText(t, fmt.Sprint(h.Review(ctx, p.spec("/vm"))), "a router to public security groups] true true [] []} <nil>")
+	wantText(t, fmt.Sprint(h.Review(ctx, p.spec("/vm"))), "a router to public security groups] true true [] [] [] [] []} <nil>")
 
 	review, err := h.Review(ctx, p.spec("/vm", "openstack.security-group", "default"))
 	if err != nil || len(review.Cautions) > 0 {
@@ -130,7 +130,7 @@ func (p emptyProject) deploys(t *testing.T) {
 
 	own := all(t, ports.List(p.network, ports.ListOpts{DeviceID: first.ID}), ports.ExtractPorts)[0].NetworkID
 	given := p.spec("/vm", "openstack.network-id", own, "openstack.floating-ip-pool", "")
-	wantText(t, fmt.Sprint(h.Review(ctx, given)), "{[security groups] true true [] []} <nil>")
+	wantText(t, fmt.Sprint(h.Review(ctx, given)), "{[security groups] true true [] [] [] [] []} <nil>")
 	wantText(t, fmt.Sprint(h.ReadParts(ctx, given.Properties)), "{address")
 
 	web.Properties["allow"], web.Properties["machine.ports"], web.Properties["address"] = "0.0.0.0/0", "443:443", "public"
