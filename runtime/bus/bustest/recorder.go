@@ -111,11 +111,10 @@ func (e *Recorder) Lost(error) { e.hear("lost", func(h *Heard) { h.Lost++ }) }
 func (e *Recorder) Delivered(d bus.Delivery) {
 	e.enter()
 	defer e.leave()
-	kept := e.Keep != nil && e.Keep(d)
-	e.hear("delivered", func(h *Heard) { h.Delivered = append(h.Delivered, d) })
-	if !kept {
-		d.Ack()
+	if e.Keep == nil || !e.Keep(d) {
+		d.Ack() // first, because a test may close the client as soon as it has seen the message
 	}
+	e.hear("delivered", func(h *Heard) { h.Delivered = append(h.Delivered, d) })
 }
 
 // Confirmed implements bus.Listener.
