@@ -46,7 +46,7 @@ func (r *reviewer) block(format i18n.Text, args ...any) {
 // blocks records an error that names a mistake in the target, and returns any other one.
 func (r *reviewer) blocks(err error) error {
 	if e := (*target.Error)(nil); errors.As(err, &e) {
-		r.block("%s", e.Reason())
+		r.block("%s", e.ReasonWords())
 		return nil
 	}
 	return err
