@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
 )
 
 // pipe is a connection to the input and output of a program in a container. It works wherever the engine's API can be
@@ -24,7 +25,10 @@ type pipe struct {
 
 // pipe starts a program in a container. The program ends when its input ends, at the latest with Close.
 func (e *Engine) pipe(ctx context.Context, id string, command ...string) (net.Conn, error) {
-	made, err := e.api.ExecCreate(ctx, id, client.ExecCreateOptions{Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: true})
+	made, err := e.api.ExecCreate(ctx, id, client.ExecCreateOptions{
+		Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: true,
+		Env: []string{pid1.Variable + "=0"}, // it gets the variables of the first process
+	})
 	if err != nil {
 		return nil, err
 	}

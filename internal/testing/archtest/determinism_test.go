@@ -92,6 +92,7 @@ var shells = []string{
 	"runtime/environment",
 	"runtime/eventloop",
 	"runtime/managerd",
+	"runtime/patch",
 	"runtime/platform",
 	"runtime/platform/join",
 	"runtime/platform/price",

@@ -26,7 +26,7 @@ const (
 	settings = `
 		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties
 		internal/config/targetkeys internal/config internal/config/sshurl model/rollout `
-	probing = "model/measure runtime/probe runtime/probe/... "
+	probing = "model/measure runtime/probe runtime/probe/... runtime/patch/... "
 	yaml    = `
 		github.com/compose-spec/compose-go/v2 github.com/distribution/reference github.com/docker/go-connections
 		github.com/docker/go-units github.com/go-viper/mapstructure/v2 github.com/mattn/go-shellwords
@@ -36,7 +36,7 @@ const (
 		editor/compose editor/detect/... editor/merge internal/gitfiles internal/codec/javaprops
 		github.com/Masterminds/semver/v3 github.com/pelletier/go-toml/v2 golang.org/x/mod `
 	engine = `
-		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1
+		model/image model/properties model/near model/syntax model/tint runtime/agentd/pid1 runtime/patch/...
 		github.com/moby/... github.com/containerd/errdefs github.com/distribution/reference
 		github.com/docker/go-connections github.com/docker/go-units github.com/felixge/httpsnoop
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
@@ -422,6 +422,7 @@ var mayReach = []importRule{
 		"runtime/plugin/...", "a plugin runs recipes on a machine; it knows only the agent's view of an instance",
 		values + "runtime/fsm runtime/agent runtime/plugin runtime/plugin/...",
 	},
+	{"runtime/patch/...", "agents and clients share it", "runtime/patch runtime/plugin/program"},
 	{"runtime/plugin/plugintest", "it tests any plugin", values + `
 		runtime/fsm runtime/agent runtime/plugin runtime/plugin/... internal/testing/wait`},
 	{"runtime/plugin/service", "it checks services with the handlers of probes", values + probing + `
