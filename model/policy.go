@@ -44,6 +44,9 @@ type Policy struct {
 	// EarlyFor are the components that get the exports of an image as soon as its program runs, before it is ready. They
 	// are sorted, and separated by blanks.
 	EarlyFor string `json:"earlyFor,omitempty"`
+
+	// Variables come from the environment or the lab, not from the recipe.
+	Variables Env `json:"variables,omitempty"`
 }
 
 // OutlivesImports reports whether the mandatory imports of an instance only order its start.

@@ -19,11 +19,14 @@ type SecretRef struct {
 	Path string
 	// Name is the local name of the random variable, or the name in the store.
 	Name string
+	// Sealed means that Name has the name of a key and the encrypted value.
+	Sealed bool
 }
 
 const (
 	generatedStart = "${random:"
 	storedStart    = "${secret:"
+	sealedStart    = "${sealed:"
 )
 
 // Generated reports whether the manager generates the secret.
@@ -33,6 +36,9 @@ func (r SecretRef) Generated() bool { return r.Path != "" }
 func (r SecretRef) String() string {
 	if r.Generated() {
 		return generatedStart + r.Path + ":" + r.Name + "}"
+	}
+	if r.Sealed {
+		return sealedStart + r.Name + "}"
 	}
 	return storedStart + r.Name + "}"
 }
@@ -59,6 +65,10 @@ func HasSecretRef(text string) bool {
 // ReplaceSecretRefs returns a text with each reference replaced. It does not look for references in the replacements.
 // They are percent-encoded inside a URL: after "://", up to the next blank.
 func ReplaceSecretRefs(text string, value func(SecretRef) string) string {
+	return replaceSecretRefs(text, value, func(same string) string { return same })
+}
+
+func replaceSecretRefs(text string, value func(SecretRef) string, escape func(string) string) string {
 	var b strings.Builder
 	for url := false; ; {
 		before, ref, after, found := cutSecretRef(text)
@@ -68,9 +78,9 @@ func ReplaceSecretRefs(text string, value func(SecretRef) string) string {
 		b.WriteString(before)
 		blank := strings.LastIndexAny(before, " \t\n")
 		if url = url && blank < 0 || strings.Contains(before[blank+1:], "://"); url {
-			b.WriteString(PercentEncode(value(ref)))
+			b.WriteString(escape(PercentEncode(value(ref))))
 		} else {
-			b.WriteString(value(ref))
+			b.WriteString(escape(value(ref)))
 		}
 		text = after
 	}
@@ -102,7 +112,7 @@ type SecretUse struct {
 // belongs neither to the instance nor to one above it, so that nothing gets a password by spelling out its reference.
 func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 	if !mayHaveSecrets(g, roots) {
-		return nil
+		return envSecretUses(g, roots)
 	}
 	for path, i := range Walk(roots) {
 		for _, v := range ResolvedExports(g, path, i, "", FinderOf(roots)) {
@@ -113,7 +123,7 @@ func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 			}
 		}
 	}
-	return uses
+	return append(uses, envSecretUses(g, roots)...)
 }
 
 // mayHaveSecrets is much faster than resolving all values.
@@ -167,6 +177,9 @@ func cutSecretRef(text string) (before string, ref SecretRef, after string, foun
 func parseSecretRef(tag string) (ref SecretRef, ok bool) {
 	if name, stored := strings.CutPrefix(tag, storedStart); stored {
 		return SecretRef{Name: name}, name != "" && !strings.Contains(name, "{")
+	}
+	if name, sealed := strings.CutPrefix(tag, sealedStart); sealed {
+		return SecretRef{Name: name, Sealed: true}, strings.Contains(name, ":") && !strings.Contains(name, "{")
 	}
 	rest, generated := strings.CutPrefix(tag, generatedStart)
 	ref.Path, ref.Name, _ = strings.Cut(rest, ":")

@@ -79,7 +79,9 @@ func ParsePreferences(text string) *properties.Values {
 // Strays returns the findings about files and folders that nothing reads.
 func Strays(fsys fs.FS) (found []diag.Problem) {
 	entries, _ := fs.ReadDir(fsys, Folder) // without the folder there are none
-	known := []string{"check", "profile", "init.json", "preferences" + Ext, "environments/", "targets/", "prices/"}
+	known := []string{
+		"check", "profile", "init.json", "preferences" + Ext, "lab" + Ext, "environments/", "targets/", "prices/",
+	}
 	for _, e := range entries {
 		switch name := nameOf(e); {
 		case name == "environments/", name == "targets/":

@@ -68,6 +68,7 @@ func ReadEnvironment(fsys fs.FS, name string) (Environment, error) {
 			break
 		}
 	}
+	checkVariables(e.Values)
 	entries := e.findTargets(Names(fsys, Targets))
 	handlers, joining := map[string]string{}, map[string]bool{} // by target
 	for _, entry := range entries {

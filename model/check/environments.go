@@ -43,6 +43,11 @@ func configuration(s *subject) []diag.Problem {
 	}
 	v, err := config.Preferences(s.fsys)
 	add(config.PreferencesFile, v, err)
+	complete := s.result.HasGraph && !s.result.Holes && !s.result.Broken
+	if v, err = config.ReadLab(s.fsys); err == nil && complete {
+		s.variableOwners(v)
+	}
+	add(config.LabFile, v, err)
 	for _, name := range config.Names(s.fsys, config.Prices) {
 		if slices.Contains(config.Handlers(), name) {
 			v, err := config.PricesOf(s.fsys, name)
@@ -57,7 +62,8 @@ func configuration(s *subject) []diag.Problem {
 	bindings := &modelKeys{list: s.bindKeys}
 	for _, name := range config.Names(s.fsys, config.Environments) {
 		e, err := config.ReadEnvironment(s.fsys, name)
-		if err == nil && s.result.HasGraph && !s.result.Holes && !s.result.Broken {
+		if err == nil && complete {
+			s.variableOwners(e.Values)
 			modelNames(e, exports, machines)
 			s.externalServices(e, bindings)
 			s.ignoredExports(e)
@@ -66,6 +72,28 @@ func configuration(s *subject) []diag.Problem {
 		add(config.Path(config.Environments, name), e.Values, err)
 	}
 	return found
+}
+
+// variableOwners reports the variables for a component that does not exist, or is a machine.
+func (s *subject) variableOwners(values *properties.Values) {
+	g := s.app.Graph
+	for _, entry := range values.File.Entries {
+		v, is := config.VariableOf(entry.Key)
+		if c := g.Component(v.Component); !is || v.Component == "" || c != nil && !g.IsMachine(c) {
+			continue
+		}
+		keys := modelKeys{list: func() (list []string) {
+			for _, c := range g.Components() {
+				if !g.IsMachine(c) {
+					list = append(list, config.Variable{Component: c.Name, Name: v.Name}.Key())
+				}
+			}
+			return list
+		}}
+		if !keys.has(entry.Key) {
+			keys.unknown(config.Environment{Values: values}, entry)
+		}
+	}
 }
 
 // modelKeys are the keys of one kind that the model allows in an environment. They are listed on first use, because

@@ -100,6 +100,7 @@ const (
 	// FromComponent begins a value of KeyBuildContext that stands for the image of another component.
 	FromComponent = "component:"
 	// The items of KeyEnvFiles may begin with these, in this order.
+	Lab      = "lab:" // no environment reads the file, and it is left out of the files that git sees
 	Optional = "optional:"
 	Raw      = "raw:"
 )

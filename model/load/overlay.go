@@ -20,6 +20,8 @@ type Overlay struct {
 	Source string
 	// Git means that Source has the files that git sees.
 	Git bool
+	// EnvFiles is the value of image.KeyEnvFiles for Source, and SourceRecipe the file that has it.
+	EnvFiles, SourceRecipe string
 	// Installer is the file of an external installer; "" for none.
 	Installer string
 

@@ -77,17 +77,24 @@ type RecipeFault struct {
 	Expected []string // the valid values
 }
 
-var recipeSchema, imageSchema = newRecipeSchema(false), newRecipeSchema(true)
+var (
+	recipeSchema = newRecipeSchema(false, false)
+	sourceSchema = newRecipeSchema(false, true)
+	imageSchema  = newRecipeSchema(true, false)
+)
 
 // readRecipe checks recipe.properties. A file that names an image has more keys.
 func readRecipe(name string, f *properties.File) *properties.Values {
 	if f.Value(image.KeyImage) != "" || f.Value(image.KeyBuild) != "" {
 		return imageSchema.Read(name, f)
 	}
+	if f.Value(KeySource) != "" {
+		return sourceSchema.Read(name, f)
+	}
 	return recipeSchema.Read(name, f)
 }
 
-func newRecipeSchema(ofImage bool) properties.Schema {
+func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 	duration := func(examples ...string) properties.Type {
 		return properties.Duration(scalar.Seconds, time.Nanosecond, model.MaxDuration, examples...)
 	}
@@ -123,7 +130,7 @@ func newRecipeSchema(ofImage bool) properties.Schema {
 		s.Keys = append(s.Keys, k)
 	}
 	for _, k := range image.Keys() {
-		if ofImage || k.Name == image.KeyImage || k.Name == image.KeyBuild {
+		if ofImage || k.Name == image.KeyImage || k.Name == image.KeyBuild || k.Name == image.KeyEnvFiles && ofSource {
 			s.Keys = append(s.Keys, k)
 		}
 	}
@@ -308,7 +315,10 @@ func (l *loader) applySettings(policies map[string]model.Policy, folder string, 
 			if l.Overlays[c.Name] == nil {
 				l.overlay(c.Name, []string{path.Join(graphDir, folder)}, "")
 			}
-			l.Overlays[c.Name].Source, l.Overlays[c.Name].Git = dir, git
+			o := l.Overlays[c.Name]
+			o.Source, o.Git, o.EnvFiles = dir, git, v.Valid(image.KeyEnvFiles)
+			at := slices.IndexFunc(texts, func(text string) bool { return strings.Contains(text, image.KeyEnvFiles) })
+			o.SourceRecipe = l.folder.path(files[max(at, 0)])
 		}
 	}
 }

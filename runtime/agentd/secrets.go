@@ -199,6 +199,9 @@ func replaceSecrets(app string, r agent.Run, value func(message.SecretID) string
 		return vars
 	}
 	v := &r.View
+	v.Policy.Variables = v.Policy.Variables.WithSecrets(func(ref model.SecretRef) string {
+		return value(message.SecretID{App: app, Ref: ref.String()})
+	})
 	v.Exports, v.Ancestors, v.Imports = replace(app, v.Exports), slices.Clone(v.Ancestors), slices.Clone(v.Imports)
 	for k := range v.Ancestors {
 		v.Ancestors[k].Exports = replace(app, v.Ancestors[k].Exports)

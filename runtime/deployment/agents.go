@@ -162,6 +162,8 @@ func newFeature(t *template.Template, component string, protocol int) i18n.Text 
 	switch p := g.Policy(component); {
 	case protocol < message.SourcesProtocol && message.NeedSourcesProtocol(r.Files):
 		return "a source with links, private files or many files"
+	case protocol < message.VariablesProtocol && p.Variables != "" && !p.Image: // that of an image is replaced
+		return "the variables of roboconf config"
 	case protocol > 1:
 		return ""
 	case !slices.Contains(model.BuiltinInstallers(), installer) && slices.ContainsFunc(r.Files, isInstaller):

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
@@ -27,15 +28,20 @@ func ReadTemplate(dir, name string) (*template.Template, error) {
 // inEnvironment returns a template with the changes of an environment. They are read from the folder of the template, not
 // from the record of a deployment, so that the way back restores them.
 func inEnvironment(t *template.Template, dir, name string) (*template.Template, error) {
-	if name == "" {
-		return t, nil
-	}
 	changes, err := environment.ReadChanges(dir, name)
 	if err == nil && changes.Rollout.Name != "" {
 		err = severeIn(t, dir, changes.Rollout.Name)
 	}
 	if err != nil {
 		return nil, err
+	}
+	for v := range changes.Variables {
+		if c := t.App.Graph.Component(v.Component); v.Component != "" && (c == nil || t.App.Graph.IsMachine(c)) {
+			return nil, i18n.Errorf("%s: %s names no component with a recipe", config.VariablesFile(name), v.Key())
+		}
+	}
+	if t = t.WithVariables(changes.Variables); name == "" {
+		return t, nil
 	}
 	with := *t
 	with.App, with.Notes, err = external.Apply(changes.WithRollout(t.App), changes.Exports, changes.Bindings)

@@ -78,14 +78,14 @@ func (f *Record) runsImages() bool { return f.Platform().Containers && f.Recipes
 // were built for it.
 func (f *Record) completed(t *template.Template, dir string) (*template.Template, error) {
 	t, err := inEnvironment(t, dir, f.Environment)
-	if err != nil || len(t.Images) == 0 || !f.runsImages() {
+	if err != nil || (len(t.Images) == 0 || !f.runsImages()) && (!t.HasEnvFiles() || f.Recipes != Run) {
 		return t, err
 	}
 	l, err := readLock(filepath.Dir(f.Dir), dir, f.Environment)
 	if err != nil {
 		return nil, err
 	}
-	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 {
+	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 && f.runsImages() {
 		return nil, api.ErrRefused.Errorf("the image of %s is not built from these files; roboconf up, roboconf push and "+
 			"the workbench build it before they make a plan", api.Few(unbuilt)).With(api.ArgUnbuilt, api.Few(unbuilt))
 	}
@@ -98,6 +98,7 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 	if f.Recipes != Run {
 		return
 	}
+	c.Notes = append(c.Notes, envFileNotes(t.Lock, f.Environment)...)
 	if !f.Platform().Containers {
 		for _, component := range t.UsedImages() {
 			s, key := t.Images[component], image.KeyImage
@@ -131,6 +132,26 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 		c.Blockers = append(c.Blockers, i18n.Textf("the key volumes mounts %s, but the engine is on another host; "+
 			"copy these files into the image, or use a named volume", api.Few(slices.Sorted(maps.Keys(unseen)))))
 	}
+}
+
+// envFileNotes says what becomes of the files with the variables of a developer.
+func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
+	for _, name := range slices.Sorted(maps.Keys(l.EnvFiles)) {
+		file := l.EnvFiles[name]
+		if len(file.Lacking) > 0 {
+			notes = append(notes, planline.Notef("%s lacks %s, because only the lab reads %s; see roboconf config --help",
+				environment, strings.Join(file.Lacking, ", "), name))
+		}
+		if file.ReadAt != "" {
+			notes = append(notes, planline.Warningf("%s gets the values of your %s; to keep them in the lab, "+
+				"begin its item with lab: at %s", environment, name, file.ReadAt))
+		}
+		if file.CopiedBy != "" {
+			notes = append(notes, planline.Warningf("the Dockerfile of %s copies %s with its secrets into the image; "+
+				"list it in %s", file.CopiedBy, name, file.IgnoreFile))
+		}
+	}
+	return notes
 }
 
 // outsideProject returns the properties of a machine without the mounts of its own project, which need no consent.

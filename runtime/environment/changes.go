@@ -12,19 +12,20 @@ import (
 // TakeChanges gives an environment in a folder the keys of c, in place of its own. The file stays as it
 // is if it has them already.
 func TakeChanges(dir, name string, c Changes) error {
-	keys := map[string]string{}
+	keys, own := map[string]string{}, Changes{}
 	if file, err := read(dir, name); err == nil {
-		keys = maps.Clone(file.Map)
+		keys, own = maps.Clone(file.Map), changesIn(file)
 	} else if !errors.Is(err, ErrNone) {
 		return err
 	}
-	if own := changesIn(keys); maps.Equal(own.Exports, c.Exports) && maps.Equal(own.Bindings, c.Bindings) &&
-		slices.Equal(own.Disposable, c.Disposable) {
+	if maps.Equal(own.Exports, c.Exports) && maps.Equal(own.Bindings, c.Bindings) &&
+		slices.Equal(own.Disposable, c.Disposable) && maps.Equal(own.Variables, c.Variables) {
 		return nil
 	}
 	delete(keys, config.KeyDisposable)
 	maps.DeleteFunc(keys, func(key, _ string) bool {
-		return strings.HasPrefix(key, config.ExportPrefix) || strings.HasPrefix(key, config.BindPrefix)
+		return strings.HasPrefix(key, config.ExportPrefix) || strings.HasPrefix(key, config.BindPrefix) ||
+			strings.HasPrefix(key, config.EnvPrefix)
 	})
 	c.addTo(keys)
 	return write(dir, config.Environments, name, keys)
@@ -37,6 +38,9 @@ func (c Changes) addTo(keys map[string]string) {
 	}
 	for name, value := range c.Exports {
 		keys[config.ExportPrefix+name] = value
+	}
+	for v, value := range c.Variables {
+		keys[v.Key()] = value
 	}
 	for path, url := range c.Bindings {
 		keys[config.BindPrefix+path] = url

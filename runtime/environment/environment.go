@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -76,7 +75,7 @@ func Open(dir, name string) (Environment, error) {
 			return e, i18n.Errorf("read %s: %w", file.Name, err)
 		}
 	}
-	e.files, e.changes = file.Targets, changesIn(file.Map)
+	e.files, e.changes = file.Targets, changesIn(file)
 	e.Programs, e.Protected = file.Map["manager.programs"], isProtected(file)
 	e.Web = webOf(file.Map, e.Manager)
 	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
@@ -133,6 +132,7 @@ type Changes struct {
 	Rollout  model.Script      // its own rollout file; without a name if it has none
 	// Disposable are the components whose data never matter.
 	Disposable []string
+	Variables  config.Variables
 }
 
 // WithRollout returns an application with the rollout file of the environment, if there is one. app does not change.
@@ -145,8 +145,15 @@ func (c Changes) WithRollout(app *model.Application) *model.Application {
 	return &with
 }
 
-// ReadChanges returns the changes of an environment. One without a file has none.
+// ReadChanges returns the changes of an environment. One without a file has none. The lab, "", only has variables.
 func ReadChanges(dir, name string) (Changes, error) {
+	if name == "" {
+		lab, err := config.ReadLab(os.DirFS(cmp.Or(dir, ".")))
+		if err != nil {
+			return Changes{}, i18n.Errorf("read %s: %w", config.LabFile, err)
+		}
+		return Changes{Variables: config.VariablesIn(lab.File)}, nil
+	}
 	file, err := read(dir, name)
 	if errors.Is(err, ErrNone) {
 		return Changes{}, nil
@@ -154,7 +161,7 @@ func ReadChanges(dir, name string) (Changes, error) {
 	if err != nil {
 		return Changes{}, err
 	}
-	c, own := changesIn(file.Map), config.RolloutPath(name)
+	c, own := changesIn(file), config.RolloutPath(name)
 	if text, _, err := textfile.Read(os.DirFS(cmp.Or(dir, ".")), own); err == nil {
 		c.Rollout = model.Script{Name: own, Text: text}
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -163,10 +170,10 @@ func ReadChanges(dir, name string) (Changes, error) {
 	return c, file.ErrOf(config.ExportPrefix, config.BindPrefix)
 }
 
-func changesIn(keys map[string]string) Changes {
+func changesIn(file config.Environment) Changes {
 	c := Changes{Exports: map[string]string{}, Bindings: map[string]string{}}
-	c.Disposable = targetkeys.Items(keys[config.KeyDisposable])
-	for key, value := range keys {
+	c.Disposable, c.Variables = targetkeys.Items(file.Map[config.KeyDisposable]), config.VariablesIn(file.File)
+	for key, value := range file.Map {
 		if name, is := strings.CutPrefix(key, config.ExportPrefix); is {
 			c.Exports[name] = value
 		} else if path, is := strings.CutPrefix(key, config.BindPrefix); is {
@@ -206,7 +213,7 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 func write(dir, folder, name string, keys map[string]string) error {
 	var text strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
-		text.WriteString(properties.Escape(javaprops.Encode(key, keys[key], "")))
+		text.WriteString(config.Line(key, keys[key]))
 	}
 	file := filepath.Join(dir, filepath.FromSlash(config.Path(folder, name)))
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {

@@ -84,6 +84,11 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 			start = append(start, entry)
 		}
 	}
+	if env := string(policy.Variables); env != "" && deploys { // a build may read them
+		deploy = append(deploy, env)
+	} else if env != "" {
+		start = append(start, env)
+	}
 	for _, imp := range vs.graph.Imports(c) {
 		imports = append(imports, fmt.Sprint(imp.Full(), imp.Optional, imp.External))
 	}

@@ -152,6 +152,9 @@ func (c *coder) graph(g **model.Graph) {
 	}
 }
 
+// VariablesProtocol is the first Protocol with model.Policy.Variables.
+const VariablesProtocol = 7
+
 // policies codes the policies that differ from the default. Older agents ignore them. Drain and Sync are left out,
 // because only the manager uses them.
 func (c *coder) policies(set *map[string]model.Policy) {
@@ -172,6 +175,7 @@ func (c *coder) policies(set *map[string]model.Policy) {
 		c.Opt("user", &p.User)
 		c.Flag("image", &p.Image, omitempty)
 		c.Opt("earlyFor", &p.EarlyFor)
+		c.Opt("variables", (*string)(&p.Variables))
 		if !c.Reading {
 			return
 		}

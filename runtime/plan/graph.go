@@ -20,6 +20,8 @@ func changes(old, now *model.Graph) i18n.Text {
 			words = append(words, i18n.Textf("%s is new", c.Name))
 		} else if what := componentChanges(was, c); what != "" {
 			words = append(words, i18n.Textf("%s: %s", c.Name, what))
+		} else if what := variableChanges(old, now, c.Name); what != "" {
+			words = append(words, i18n.Textf("%s: %s", c.Name, what))
 		} else if old.Policy(c.Name) != now.Policy(c.Name) {
 			words = append(words, i18n.Textf("%s: %s", c.Name, "recipe.properties"))
 		}
@@ -43,6 +45,19 @@ func changes(old, now *model.Graph) i18n.Text {
 	}
 	slices.SortFunc(words, func(a, b i18n.Text) int { return strings.Compare(a.String(), b.String()) })
 	return i18n.Join("; ", words...)
+}
+
+// variableChanges names the variables of a component that differ, without their values; "" if none does.
+func variableChanges(old, now *model.Graph, component string) i18n.Text {
+	names := old.Policy(component).Variables.Changed(now.Policy(component).Variables)
+	if len(names) == 0 {
+		return ""
+	}
+	const most = 4
+	if len(names) > most {
+		names = append(names[:most], "…")
+	}
+	return i18n.Textf("its variables changed (%s)", strings.Join(names, ", "))
 }
 
 func componentChanges(a, b *model.Component) string {

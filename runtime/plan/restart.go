@@ -186,6 +186,9 @@ func (f restartFinder) need(path string, inPlace bool) message.Upgrade {
 
 // describe completes the upgrade of an instance in place. Only one that serves can be reloaded.
 func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
+	if need >= message.Restart {
+		r.reason = cmp.Or(r.reason, variableChanges(f.have.Graph, f.want.App.Graph, r.old.Component))
+	}
 	values := r.reason != ""
 	if r.upgrade = need; values || !serves {
 		r.upgrade = max(need, message.Restart)

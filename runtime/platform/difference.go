@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
@@ -47,6 +48,8 @@ func describe(key string) i18n.Text {
 		return "its ports changed"
 	case key == model.DockerVolumes, strings.HasPrefix(key, model.DockerMountPrefix):
 		return "its volumes changed"
+	case strings.HasPrefix(key, template.VariablesKey):
+		return "its variables changed"
 	case isVariable && strings.HasPrefix(variable, program.VariablePrefix):
 		return "the settings of its program changed"
 	}

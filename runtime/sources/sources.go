@@ -54,6 +54,13 @@ func (s source) query() gitfiles.Query {
 			q.Without = []string{inner}
 		}
 	}
+	for _, o := range s.loaded.Overlays {
+		if o.Source == s.name {
+			for _, name := range image.LabFiles(o.EnvFiles) {
+				q.Without = append(q.Without, path.Clean(name))
+			}
+		}
+	}
 	return q
 }
 

@@ -157,6 +157,10 @@ var Environment = []Key{
 	{Name: "target", Example: "hosts", Required: true, Does: "The target with the machines: a file of `.roboconf/targets`, without `.properties`."},
 	{Name: "target.@<COMPONENT>", Example: "hosts", Does: "Another target for the machines of a component."},
 	{Name: "target./<MACHINE>", Example: "hosts", Does: "Another target for one machine."},
+	{
+		Name: "env.<NAME>", Type: Prose, Example: "VALUE",
+		Does: "A variable of your program, as `roboconf config set` writes it. `env.@Web.NAME` is for one component.",
+	},
 	{Name: "export./<INSTANCE>.<VARIABLE>", Example: "VALUE", Does: "The value that an instance exports in this environment, whatever the model says: `export./back/mysql.port = 3307`."},
 	{
 		Name: "bind./<BINDING>", Example: "URL",

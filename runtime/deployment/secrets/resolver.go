@@ -20,7 +20,7 @@ import (
 // Stored returns the places of ${secret:NAME} in the values of an application.
 func Stored(app *model.Application) []model.SecretUse {
 	all := model.SecretUses(app.Graph, app.Instances)
-	return slices.DeleteFunc(all, func(u model.SecretUse) bool { return u.Ref.Generated() })
+	return slices.DeleteFunc(all, func(u model.SecretUse) bool { return u.Ref.Generated() || u.Ref.Sealed })
 }
 
 // useOf returns what the user must allow for ${secret:NAME} in a value.
@@ -51,6 +51,11 @@ func Needed(p platform.Provider, t *template.Template, inValues []model.SecretUs
 	names := map[string]bool{}
 	for _, u := range inValues {
 		names[u.Ref.Name] = true
+	}
+	for _, env := range t.Lock.Variables {
+		for _, r := range secret.References(string(env)) {
+			names[r.Name] = true // the key of a sealed value
+		}
 	}
 	for m := range platform.Machines(t.App) {
 		for _, value := range m.Properties {
@@ -89,6 +94,10 @@ func NewResolver(source string, trusted trust.Store, lookup func(name string) (s
 
 // Value returns the value of a reference with these places. One of them must be allowed.
 func (r Resolver) Value(places []model.SecretUse) (string, error) {
+	if ref := places[0].Ref; ref.Sealed { // it has its value, so it needs no permission
+		value, _, err := secret.Resolve(ref.String(), r.lookup)
+		return value, err
+	}
 	uses := make([]trust.Use, len(places))
 	for n, u := range places {
 		uses[n] = useOf(u)

@@ -27,6 +27,18 @@ type Lock struct {
 	Format     int               `json:"format"`
 	Components map[string]Locked `json:"components"`
 	Notes      []string          `json:"notes,omitempty"` // lines for the plan
+	// Variables are those of the files that Template.Sources name, sealed, by component.
+	Variables map[string]model.Env `json:"variables,omitempty"`
+	// EnvFiles has what the plan says about files with variables, by their path.
+	EnvFiles map[string]EnvFile `json:"envFiles,omitempty"`
+}
+
+// EnvFile is what a build has found out about a file with the variables of a developer.
+type EnvFile struct {
+	Lacking    []string `json:"lacking,omitempty"`    // its names that have no value in the environment
+	ReadAt     string   `json:"readAt,omitempty"`     // the line of a recipe by which the environment reads it
+	CopiedBy   string   `json:"copiedBy,omitempty"`   // a component whose Dockerfile copies it
+	IgnoreFile string   `json:"ignoreFile,omitempty"` // the file that would prevent that
 }
 
 // Locked describes the machine of one component.
@@ -69,13 +81,14 @@ func (t *Template) Unbuilt(l Lock) []string {
 // machine component that can hold only one image, so that the copies which rules make have them too. Otherwise they
 // go into the data of each machine.
 func (t *Template) WithImages(l Lock) *Template {
+	t = t.withEnvFiles(l)
 	with, app := *t, *t.App
 	with.App, with.Targets, with.Notes = &app, slices.Clone(t.Targets), slices.Concat(t.Notes, l.Notes)
 	with.Lock = l
 	g, inTarget := app.Graph, map[string]bool{}
 	for _, c := range g.Components() {
 		if held := imagesOn(g, c); g.IsMachine(c) && len(held) == 1 && l.Components[held[0]].Properties != nil {
-			with.addToTarget(t.Targets, c.Name, l.Components[held[0]].Properties)
+			with.addToTarget(t.Targets, c.Name, t.machineOf(l, held[0]))
 			inTarget[c.Name] = true
 		}
 	}
@@ -86,8 +99,9 @@ func (t *Template) WithImages(l Lock) *Template {
 		}
 		machine := *root
 		for _, i := range model.Walk(root.Children) {
-			if locked := l.Components[i.Component]; t.Images[i.Component] != nil {
-				machine.Data = merged(machine.Data, InheritedTarget(g, t.Targets, root.Component).Properties(), locked.Properties)
+			if t.Images[i.Component] != nil {
+				inherited := InheritedTarget(g, t.Targets, root.Component).Properties()
+				machine.Data = merged(machine.Data, inherited, t.machineOf(l, i.Component))
 				app.Instances[k] = &machine
 			}
 		}

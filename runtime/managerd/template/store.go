@@ -45,6 +45,7 @@ type Template struct {
 	Recipes []Recipe // sorted by component
 	// GitSources are the source folders that git sees, relative to the model.
 	GitSources []string
+	Sources    map[string]Source // by component, without images
 	// Targets are the target definitions in the folders of its machines. They stay in the copy, so that they are
 	// found again after a crash.
 	Targets []Target
@@ -162,7 +163,7 @@ func readFrom(dir string, fsys fs.FS, result *load.Result, problems []diag.Probl
 	if t.Targets, err = Targets(fsys, t.App.Graph); err != nil {
 		return nil, i18n.Errorf("load %s: %w", dir, err)
 	}
-	t.GitSources = result.GitSources()
+	t.GitSources, t.Sources = result.GitSources(), sourcesOf(result)
 	parts, err := partsOf(dir, result)
 	if err == nil {
 		fsys, err = load.Model(fsys)

@@ -4,8 +4,11 @@
 package environ
 
 import (
+	"encoding/base64"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -84,6 +87,11 @@ func Of(c *plugin.Call, context string) (Environ, error) {
 	b.identity(&c.View)
 	b.imports(c.View.Imports)
 	b.line++
+	configured := Configured(c.View.Policy.Variables)
+	for _, name := range slices.Sorted(maps.Keys(configured)) {
+		b.setPlain(name, configured[name])
+	}
+	b.line++
 	b.setPlain(filesDir, filepath.Join(c.Dir, "files"))
 	if c.DataDir != "" {
 		b.setPlain(dataDir, c.DataDir)
@@ -94,6 +102,20 @@ func Of(c *plugin.Call, context string) (Environ, error) {
 	}
 	b.caller(c, context)
 	return b.environ()
+}
+
+// Configured returns the variables that the user has set for a component, once their secrets are replaced.
+func Configured(env model.Env) map[string]string {
+	decoded, plain := map[string]string{}, env.Values()
+	for name, value := range plain {
+		if name, is := strings.CutPrefix(name, model.EnvEncoded); is {
+			text, _ := base64.StdEncoding.DecodeString(value) // like any secret, it is empty if it was refused
+			_, decoded[name], _ = strings.Cut(string(text), "=")
+			delete(plain, model.EnvEncoded+name)
+		}
+	}
+	maps.Copy(decoded, plain)
+	return decoded
 }
 
 // builder collects variables by the groups of PL-35. Later groups override earlier ones. Within a group the first

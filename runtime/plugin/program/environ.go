@@ -43,11 +43,38 @@ func (p Program) Environ(machine []string, home string, instance func(name strin
 	for _, name := range p.Unset {
 		delete(vars, name)
 	}
+	maps.Copy(vars, p.Configured)
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
 		list = append(list, name+"="+vars[name])
 	}
 	return list
+}
+
+// Configure gives a program the variables that the user has set, which win over all others. Those whose names begin
+// with secretPrefix only replace their {{name}}.
+func (p *Program) Configure(variables map[string]string, secretPrefix string) {
+	p.Configured = map[string]string{}
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(variables)) {
+		if strings.HasPrefix(name, secretPrefix) {
+			pairs = append(pairs, "{{"+name+"}}", variables[name])
+		} else {
+			p.Configured[name] = variables[name]
+		}
+	}
+	secrets, commands := strings.NewReplacer(pairs...), [][]string{p.Args}
+	if p.Health != nil {
+		commands = append(commands, p.Health.Args)
+	}
+	for _, words := range commands {
+		for k := range words {
+			words[k] = secrets.Replace(words[k])
+		}
+	}
+	for k, f := range p.Files {
+		p.Files[k].Content = []byte(secrets.Replace(string(f.Content)))
+	}
 }
 
 // EnvOf returns Program.Env for the variables of a machine; nil unless it has exactly one program. Values that refer to

@@ -49,6 +49,8 @@ type Program struct {
 	Web   *Web     `json:"web,omitempty"`
 	// Localhost has the HOST:PORT to which the agent relays a port of the loopback addresses.
 	Localhost map[uint16]string `json:"localhost,omitempty"`
+
+	Configured map[string]string `json:"-"` // see Configure
 }
 
 // Web says how a program should serve HTTP. The agent relays the port to where the program really listens.

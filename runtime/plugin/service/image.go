@@ -42,6 +42,7 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 	if err != nil {
 		return err
 	}
+	p.Configure(environ.Configured(c.View.Policy.Variables), model.EnvInterpolated)
 	if err := s.forward(p.Localhost); err != nil {
 		return err
 	}

@@ -1,0 +1,135 @@
+package config
+
+import (
+	"errors"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/codec/javaprops"
+	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/properties"
+)
+
+const (
+	// EnvPrefix begins the key of a variable of the user's program.
+	EnvPrefix = "env."
+	// LabFile has those keys for the lab.
+	LabFile = Folder + "/lab" + Ext
+)
+
+// Variable names an environment variable of a component; without a component, of the user's whole program.
+type Variable struct{ Component, Name string }
+
+// Variables are the values that an environment or the lab sets.
+type Variables map[Variable]string
+
+// Key returns env.NAME or env.@COMPONENT.NAME.
+func (v Variable) Key() string {
+	if v.Component == "" {
+		return EnvPrefix + v.Name
+	}
+	return EnvPrefix + "@" + v.Component + "." + v.Name
+}
+
+// VariableOf reverses Variable.Key.
+func VariableOf(key string) (v Variable, is bool) {
+	v.Name, is = strings.CutPrefix(key, EnvPrefix)
+	if rest, own := strings.CutPrefix(v.Name, "@"); own && !strings.HasPrefix(rest, ".") {
+		v.Component, v.Name, _ = strings.Cut(rest, ".")
+	}
+	return v, is
+}
+
+var variableName = regexp.MustCompile(`^\w[\w.-]*$`)
+
+// IsVariableName reports whether users may set a variable.
+func IsVariableName(name string) bool {
+	return variableName.MatchString(name) && !strings.HasPrefix(name, "ROBOCONF_")
+}
+
+// VariablesFile returns the file with the variables of an environment; "" is the lab.
+func VariablesFile(environment string) string {
+	if environment == "" {
+		return LabFile
+	}
+	return Path(Environments, environment)
+}
+
+// ReadLab reads LabFile. Without the file it is empty.
+func ReadLab(fsys fs.FS) (*properties.Values, error) {
+	f, err := parse(fsys, LabFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		f = properties.Parse("")
+	} else if err != nil {
+		return nil, err
+	}
+	v := properties.Schema{Keys: []properties.Key{{Name: EnvPrefix + "<NAME>", Prose: true}}}.Read(LabFile, f)
+	checkVariables(v)
+	return v, nil
+}
+
+func checkVariables(values *properties.Values) {
+	for _, e := range values.File.Entries {
+		if v, is := VariableOf(e.Key); is && !IsVariableName(v.Name) {
+			values.Add(diag.XEnvironmentName, e.KeySpan, detail(diag.KindName, e.Key))
+		}
+	}
+}
+
+// VariablesIn returns the variables of a file. Their values keep line ends and blanks at their ends.
+func VariablesIn(f *properties.File) Variables {
+	all := Variables{}
+	for _, e := range f.Entries {
+		if v, is := VariableOf(e.Key); is && IsVariableName(v.Name) {
+			all[v] = f.Exact(e)
+		}
+	}
+	return all
+}
+
+// Line returns the line of a properties file that gives a key any value, without a finding.
+func Line(key, value string) string {
+	line := properties.Escape(javaprops.Encode(key, value, ""))
+	if value != "" && strings.HasSuffix(line, " \n") { // editors remove such a blank
+		line = strings.TrimSuffix(line, " \n")
+		if value == " " {
+			line = strings.TrimSuffix(line, `\`)
+		}
+		line += `\u0020` + "\n"
+	}
+	return line
+}
+
+// SetVariable returns the text of a file with a value. All other lines stay.
+func SetVariable(text string, v Variable, value string) string {
+	line, end := Line(v.Key(), value), "\n"
+	if strings.Contains(text, "\r\n") {
+		line, end = strings.TrimSuffix(line, "\n")+"\r\n", "\r\n"
+	}
+	if _, has := properties.Parse(text).Find(v.Key()); has {
+		return replaceLines(text, v.Key(), line)
+	}
+	if text != "" && !strings.HasSuffix(text, "\n") {
+		text += end
+	}
+	if strings.HasSuffix(text, `\`+end) { // it would continue on the new line
+		text += end
+	}
+	return text + line
+}
+
+// UnsetVariable returns the text of a file without a variable.
+func UnsetVariable(text string, v Variable) string { return replaceLines(text, v.Key(), "") }
+
+// replaceLines replaces the last line of a key, and removes its others.
+func replaceLines(text, key, line string) string {
+	f := properties.Parse(text)
+	for _, e := range slices.Backward(f.Entries) {
+		if at := f.LineOf(e); e.Key == key {
+			text, line = text[:at.Start]+line+text[at.End:], ""
+		}
+	}
+	return text
+}

@@ -1,0 +1,44 @@
+package image
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// EnvFile is an item of KeyEnvFiles.
+type EnvFile struct {
+	Path               string
+	Lab, Optional, Raw bool
+}
+
+// ParseEnvFile parses an item of KeyEnvFiles.
+func ParseEnvFile(item string) (f EnvFile) {
+	item, f.Lab = strings.CutPrefix(item, Lab)
+	item, f.Optional = strings.CutPrefix(item, Optional)
+	f.Path, f.Raw = strings.CutPrefix(item, Raw)
+	return f
+}
+
+// LabFiles returns the paths in a value of KeyEnvFiles that only the lab reads.
+func LabFiles(value string) (paths []string) {
+	for _, item := range Items(value) {
+		if f := ParseEnvFile(item); f.Lab {
+			paths = append(paths, f.Path)
+		}
+	}
+	return paths
+}
+
+var interpolation = regexp.MustCompile(`\$\$|\$\{?(\w+)`)
+
+// Interpolates reports whether the settings ask for a variable of the user: as ${NAME}, or by its name.
+func (s *Spec) Interpolates(name string) bool {
+	names := func(match []string) bool { return match[1] == name }
+	for _, value := range s.Values { // any order: it is a search
+		if value == FromVariable+name || slices.ContainsFunc(interpolation.FindAllStringSubmatch(value, -1), names) {
+			return true
+		}
+	}
+	return slices.Contains(s.List(KeyEnvPass), name) || slices.Contains(s.List(KeyBuildPass), name)
+}

@@ -1,0 +1,136 @@
+package template
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/load"
+)
+
+// VariablesKey is the property of the machine of an image with the digest of its model.Env. So other variables replace
+// the machine, whose successor can start first.
+const VariablesKey = "docker.option.env.ROBOCONF_ENV_DIGEST"
+
+// Source is the source folder of a recipe.
+type Source struct {
+	Dir      string // relative to the application
+	Recipe   string // the file with its settings
+	EnvFiles string // the value of image.KeyEnvFiles; its paths start at Dir
+}
+
+func sourcesOf(loaded *load.Result) map[string]Source {
+	all := map[string]Source{}
+	for name, o := range loaded.Overlays {
+		if o.Source != "" && loaded.Images[name] == nil {
+			all[name] = Source{path.Join(loaded.Base, o.Source), o.SourceRecipe, o.EnvFiles}
+		}
+	}
+	return all
+}
+
+// HasEnvFiles reports whether one of the Sources names files with variables, which the Lock then has.
+func (t *Template) HasEnvFiles() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Values(t.Sources)), func(s Source) bool { return s.EnvFiles != "" })
+}
+
+// IsProgram reports whether a component is a part of the user's program: it has a source folder, is built, has the
+// image of one that is built, or gets the variables of .env in the lab.
+func (t *Template) IsProgram(component string) bool {
+	s := t.Images[component]
+	if s == nil {
+		return t.Sources[component] != Source{}
+	}
+	name := func(s *image.Spec) string { return strings.TrimSuffix(s.Values[image.KeyImage], ":latest") }
+	builds := func(other *image.Spec) bool { return other.Values[image.KeyBuild] != "" && name(other) == name(s) }
+	return image.LabFiles(s.Values[image.KeyEnvFiles]) != nil ||
+		slices.ContainsFunc(slices.Collect(maps.Values(t.Images)), builds)
+}
+
+// Setting is the value of a variable for a component.
+type Setting struct {
+	Value string
+	// Passed means that its processes get the variable. Otherwise the value only serves for ${NAME} in its recipe.
+	Passed bool
+}
+
+// SettingsOf returns the variables that count for a component, by name. Its own win over those of the components that
+// it extends, and those over the ones of the program.
+func (t *Template) SettingsOf(component string, all config.Variables) map[string]Setting {
+	g, settings, owners := t.App.Graph, map[string]Setting{}, []string{""}
+	for _, super := range slices.Backward(g.Supers(g.Component(component))) {
+		owners = append(owners, super.Name)
+	}
+	for _, owner := range owners {
+		for v, value := range all {
+			if v.Component == owner {
+				settings[v.Name] = Setting{value, owner != "" || t.IsProgram(component)}
+			}
+		}
+	}
+	return settings
+}
+
+// WithVariables returns a template whose components have the variables of an environment or of the lab.
+func (t *Template) WithVariables(all config.Variables) *Template {
+	if len(all) == 0 {
+		return t
+	}
+	return t.withEnv(func(component string) map[string]string {
+		values, spec := map[string]string{}, t.Images[component]
+		for name, s := range t.SettingsOf(component, all) {
+			if s.Passed {
+				values[name] = s.Value
+			}
+			if spec != nil && model.HasSecretRef(s.Value) && spec.Interpolates(name) {
+				values[model.EnvInterpolated+name] = s.Value
+			}
+		}
+		return values
+	})
+}
+
+// withEnvFiles returns a template whose Sources also have the variables of their files.
+func (t *Template) withEnvFiles(l Lock) *Template {
+	if len(l.Variables) == 0 {
+		return t
+	}
+	return t.withEnv(func(component string) map[string]string {
+		if t.Sources[component].EnvFiles == "" { // the lock may be older than the recipe
+			return nil
+		}
+		return l.Variables[component].Values()
+	})
+}
+
+// withEnv adds variables to those that components have, which win. It changes the maps that it gets.
+func (t *Template) withEnv(of func(component string) map[string]string) *Template {
+	g, policies := t.App.Graph, map[string]model.Policy{}
+	maps.Copy(policies, g.Policies())
+	for _, c := range g.Components() {
+		if values := of(c.Name); len(values) > 0 && !g.IsMachine(c) {
+			p := g.Policy(c.Name)
+			maps.Copy(values, p.Variables.Values())
+			p.Variables = model.NewEnv(values)
+			policies[c.Name] = p
+		}
+	}
+	with, app := *t, *t.App
+	with.App, app.Graph = &app, g.WithPolicies(policies)
+	return &with
+}
+
+// machineOf returns the properties of the machine of an image.
+func (t *Template) machineOf(l Lock, component string) map[string]string {
+	properties := maps.Clone(l.Components[component].Properties)
+	if env := t.App.Graph.Policy(component).Variables; env != "" && properties != nil {
+		properties[VariablesKey] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(env)))
+	}
+	return properties
+}
