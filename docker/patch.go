@@ -1,10 +1,15 @@
 package docker
 
 import (
+	"archive/tar"
 	"context"
+	"crypto/rand"
+	"io"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/runtime/patch/tree"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
@@ -62,4 +67,64 @@ func (e *Engine) OpenPatch(ctx context.Context, id string) (*patch.Conn, error) 
 func (e *Engine) Patched(ctx context.Context, id string) (bool, error) {
 	_, err := e.api.ContainerStatPath(ctx, id, client.ContainerStatPathOptions{Path: path.Join(patch.Dir, patch.Marker)})
 	return err == nil, ignoreAbsent(err)
+}
+
+// withoutPatches removes from the changed files of a container those that are as a client of package patch left them.
+func (c inspected) withoutPatches(ctx context.Context, files []string) (written []string, err error) {
+	const few = 4 // requests for single files, which together take as long as one exec
+	entries, err := c.patchLedger(ctx)
+	if len(entries) > few && c.State.Running && !c.State.Paused {
+		if copied, err := c.copiedFiles(ctx); err == nil { // otherwise the engine tells
+			return slices.DeleteFunc(files, func(name string) bool {
+				_, is := slices.BinarySearch(copied, name)
+				return is
+			}), nil
+		}
+	}
+	written = slices.DeleteFunc(files, func(name string) bool {
+		e, patched := entries[name]
+		if !patched || err != nil {
+			return false
+		}
+		got, failed := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: name})
+		err = ignoreAbsent(failed)
+		return failed != nil || e.Has(tree.NewStamp(got.Stat.Mode, got.Stat.Size, got.Stat.Mtime))
+	})
+	return written, err
+}
+
+func (c inspected) patchLedger(ctx context.Context) (map[string]tree.Entry, error) {
+	from := client.CopyFromContainerOptions{SourcePath: path.Join(patch.Dir, tree.LedgerFile)}
+	got, err := c.engine.api.CopyFromContainer(ctx, c.ID, from)
+	if err != nil {
+		return nil, ignoreAbsent(err)
+	}
+	defer got.Content.Close()
+	archive := tar.NewReader(got.Content)
+	if _, err := archive.Next(); err != nil {
+		return nil, err
+	}
+	text, err := io.ReadAll(archive)
+	return tree.ParseLedger(text), err
+}
+
+func (c inspected) copiedFiles(ctx context.Context) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	defer cancel()
+	conn, err := c.engine.OpenPatch(ctx, c.ID)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	return conn.Copied(ctx)
+}
+
+// listInherited adds the file to an archive that keeps patches from replacing the data of an earlier container.
+func listInherited(to *tar.Writer, names []string) error {
+	text := strings.Join(names, "\x00")
+	err := to.WriteHeader(&tar.Header{Name: tree.InheritedPrefix + rand.Text(), Mode: 0o600, Size: int64(len(text))})
+	if err == nil {
+		_, err = io.WriteString(to, text)
+	}
+	return err
 }

@@ -55,7 +55,10 @@ func (c inspected) written(ctx context.Context) (files []string, dir string, err
 		mounts = append(mounts, m.Destination)
 	}
 	dir = strings.TrimSuffix(config.Dir, "/") + "/"
-	return dataAmong(diff.Changes, dir, mounts), dir, err
+	if files = dataAmong(diff.Changes, dir, mounts); err == nil && len(files) > 0 {
+		files, err = c.withoutPatches(ctx, files)
+	}
+	return files, dir, err
 }
 
 // withWrittenVolume calls a function with a container that mounts the volume, and never runs.
@@ -216,7 +219,9 @@ func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 // container, sorted. They keep their names while it runs, because its program may have them open.
 func (c inspected) copyNewer(ctx context.Context, saved io.Reader, own []string, chosen *os.File) error {
 	archive, missing := tar.NewWriter(chosen), map[string]bool{}
+	var names []string
 	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
+		defer func() { names = append(names, head.Name) }()
 		if missing[path.Dir(head.Name)] {
 			missing[head.Name] = true
 			return true, nil
@@ -247,7 +252,7 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, own []string,
 		}
 		return true, c.archiveAsOld(ctx, archive, head.Name)
 	})
-	if err = errors.Join(err, archive.Close()); err == nil {
+	if err = errors.Join(err, listInherited(archive, names), archive.Close()); err == nil {
 		_, err = chosen.Seek(0, io.SeekStart)
 	}
 	if err == nil {

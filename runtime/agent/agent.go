@@ -227,7 +227,11 @@ func (a *Agent) takeRare(ev fsm.Event) {
 	case ProbeNote:
 		a.noted(ev)
 	case ServiceChanged:
-		a.serviceChanged(ev)
+		if ev.State == ServicePatched {
+			a.servicePatched(ev.Path)
+		} else {
+			a.serviceChanged(ev)
+		}
 	case ServiceOutput:
 		a.servicePrinted(ev)
 	}

@@ -137,8 +137,13 @@ func (a *Agent) cancelRetries(i int32, stops bool) {
 // resetTries allows a new start after a failed one, because files of the recipe changed.
 func (a *Agent) resetTries(i int32) {
 	in := &a.insts[i]
-	if in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) && (in.fails > 0 || in.state.Waits()) && !in.active() {
+	if in.failedToRun() {
 		in.fails, in.retry, in.tried = 0, a.now, false
 		a.setRetryTimer()
 	}
+}
+
+// failedToRun reports whether an instance is down because of a failure, and was not stopped on request since.
+func (in *instance) failedToRun() bool {
+	return in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) && (in.fails > 0 || in.state.Waits()) && !in.active()
 }

@@ -23,6 +23,7 @@ const (
 	ServiceUnready                          // it runs, but three checks in a row failed, or none succeeded within timeout.start
 	ServiceExited                           // it has ended, and none of its processes is left
 	ServiceFinished                         // the same, but it is the program of an image that was expected to end
+	ServicePatched                          // a client has changed its files: a job or a failed service starts at once
 )
 
 // ServiceChanged is an event: the process of a service changed without a request.

@@ -93,7 +93,7 @@ func (a *Agent) proceed() {
 		}
 		a.answerSync()
 		if i, found := a.due(); found {
-			a.push(step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyRetry}})
+			a.push(a.dueStart(i))
 			continue
 		}
 		if len(a.queue) == 0 {

@@ -276,6 +276,9 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 			h.publish(fsm.Publish(p))
 		}
 	}
+	if err := h.servePatches(work); err != nil {
+		h.c.Log.Warn("prepare for live reload", "error", err)
+	}
 	if h.c.EndsWithMachine {
 		h.all.Go(func() { h.watchConflicts(work) })
 	}
@@ -349,7 +352,7 @@ func (h *effectHandler) shutDown() error {
 		return h.journal.Close()
 	}
 	err = h.journal.Wipe()
-	for name := range strings.FieldsSeq("blobs instances services config data logs running journal user-data " + secretsFile) {
+	for name := range strings.FieldsSeq("blobs instances services config data logs running journal patch user-data " + secretsFile) {
 		err = errors.Join(err, os.RemoveAll(h.c.path(name)))
 	}
 	return err

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/patch"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/files"
 )
@@ -55,6 +56,9 @@ type effectHandler struct {
 
 	conflicts chan struct{} // gets a value for a bus.ErrConflict; capacity 1
 
+	exclusive sync.Mutex    // held by a recipe until its end is posted, and by a restart for patches
+	patches   *patch.Server // nil if the machine takes none
+
 	disk     *tasks // reads and writes files
 	probes   *probes
 	services plugin.Supervisor
@@ -79,7 +83,10 @@ type retry struct{}
 // Step applies an event to the agent. It rounds the time to what the journal can store.
 func (w *journaledAgent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	w.counts = append(w.counts, w.a.Counts())
-	switch ev.(type) {
+	switch ev := ev.(type) {
+	case programsQuery:
+		ev <- w.a.Programs(now)
+		return nil
 	case journal.TakeImage:
 		return []fsm.Effect{compact{image: w.a.Image()}}
 	case retry:
@@ -103,7 +110,8 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 			step.Raw = h.raw(d.Msg)
 			acks++
 		}
-		if _, own := s.Event.(retry); own {
+		switch s.Event.(type) {
+		case retry, programsQuery:
 			step.Event = agent.Output{} // an event that the journal leaves out
 		}
 		h.steps = append(h.steps, step)

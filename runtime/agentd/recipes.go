@@ -54,6 +54,8 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 		h.c.Turn.Lock()
 		defer h.c.Turn.Unlock()
 	}
+	h.exclusive.Lock()
+	defer h.exclusive.Unlock()
 	work, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	h.mu.Lock()
@@ -149,7 +151,7 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 	if original == "" {
 		return nil
 	}
-	s := files.Surge{Copy: c.Dir, Original: files.Dir(h.c.Dir, c.View.Installer, original)}
+	s := files.Surge{Copy: c.Dir, Original: files.Dir(h.c.Dir, c.View.Installer, original), Patched: h.patchedFiles()}
 	switch c.Op {
 	case lifecycle.Start:
 		return s.Share()
@@ -182,6 +184,9 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 		if err := p.Preflight(ctx); err != nil {
 			return i18n.Errorf("this machine cannot serve the installer %s: %w", r.View.Installer, err)
 		}
+	}
+	if err := h.undoPatches(c.Dir, r); err != nil {
+		return err
 	}
 	switch {
 	case r.Replace:

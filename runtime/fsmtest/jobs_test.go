@@ -76,3 +76,33 @@ func TestSuccessOfAJobIsStored(t *testing.T) {
 		}
 	}
 }
+
+// LC-174, LC-178.
+func TestPatchRunsAJobAgain(t *testing.T) {
+	const job = "/job/it"
+	g := Graph("VM target", "Job < VM exports ip", "Web < VM imports Job.ip")
+	h := New(&model.Application{
+		Graph:     g.WithPolicies(map[string]model.Policy{"Job": {Job: true}}),
+		Instances: Tree("/job VM", job+" Job", "/web VM", "/web/it Web"),
+	})
+	do(t, h, manager.DeployAndStart{})
+	h.Advance(time.Minute)
+	h.Hold, h.Runs = true, nil
+	expect := func(want lifecycle.State, runs int) {
+		t.Helper()
+		if h.Advance(time.Minute); h.State(job) != want || len(h.Runs) != runs {
+			t.Fatalf("the job is %s after %q", h.State(job), h.Runs)
+		}
+	}
+	patch := func() { h.Inject("/job", agent.ServiceChanged{Path: job, State: agent.ServicePatched}) }
+	patch()
+	expect(lifecycle.Starting, 1)
+	h.End("/job", agent.Ended{ExitCode: 1})
+	expect(lifecycle.DeployedStopped, 1)
+	patch()
+	h.End("/job", agent.Ended{})
+	expect(lifecycle.DeployedStarted, 2)
+	patch()
+	h.Do(manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Request{Path: "/job"}}}})
+	expect(lifecycle.Starting, 3)
+}

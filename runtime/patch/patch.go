@@ -80,7 +80,7 @@ type State uint8
 const (
 	Idle     State = iota // it was left alone: the user has stopped it, or it waits for its imports
 	Finished              // it has run to its end with success
-	Running               // it has no port
+	Running               // it has no port, or has not opened it yet
 	Serving               // its port accepts connections
 	Unready               // it runs, but does not listen or fails its check
 	Ended                 // it has failed

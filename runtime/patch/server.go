@@ -33,7 +33,7 @@ type Processes interface {
 	Restart(ctx context.Context, instances []string) (Outcome, error)
 	Settled(ctx context.Context, instances []string) (Outcome, error)
 	Run(ctx context.Context, c Command) error
-	Hold(ctx context.Context) (release func() error, err error)
+	Hold(ctx context.Context) (release func(), err error)
 }
 
 // Server is the agent's end of all streams.
@@ -49,8 +49,8 @@ type session struct {
 	stream  net.Conn
 	cancels sync.Map // context.CancelFunc by the ID of a request
 	calls   sync.WaitGroup
-	batch   Batch        // nil between two
-	release func() error // nil without a Hold
+	batch   Batch  // nil between two
+	release func() // nil without a Hold
 }
 
 // Serve answers a stream until it ends or the context does, and closes it.
@@ -72,7 +72,7 @@ func (s *Server) Serve(ctx context.Context, stream net.Conn) {
 		}
 	}
 	_, _ = c.endBatch() // the client has left
-	_ = c.endHold()
+	c.endHold()
 }
 
 // Reset undoes the patches below a folder. If there were some, all streams end.
@@ -118,7 +118,7 @@ func (c *session) take(ctx context.Context, r request, content io.Reader) {
 			c.release, err = c.Processes.Hold(ctx)
 		}
 	case opRelease:
-		err = c.endHold()
+		c.endHold()
 	default:
 		ctx, cancel := context.WithCancel(ctx)
 		c.cancels.Store(r.ID, cancel)
@@ -167,10 +167,9 @@ func (c *session) endBatch() (r Result, err error) {
 	return r, err
 }
 
-func (c *session) endHold() (err error) {
+func (c *session) endHold() {
 	if c.release != nil {
-		err = c.release()
+		c.release()
 	}
 	c.release = nil
-	return err
 }

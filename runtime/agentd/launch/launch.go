@@ -26,6 +26,7 @@ import (
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
+	"github.com/roboconf/workbench/runtime/patch"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/external"
 	"github.com/roboconf/workbench/runtime/plugin/file"
@@ -63,6 +64,9 @@ func (p *Program) Run(ctx context.Context) int {
 	debug.SetGCPercent(25) // an agent needs 1 MiB; by default, it would grow to 4 MiB before garbage is collected
 	if pid1.Wanted() {
 		return pid1.Run()
+	}
+	if slices.Contains(p.Args, patch.Flag) {
+		return p.relayPatches(ctx)
 	}
 	args, err := p.arguments()
 	if err != nil {

@@ -17,7 +17,10 @@ import (
 )
 
 // Surge has the directories of a temporary copy and of its original, whose programs may write data into files/.
-type Surge struct{ Copy, Original string }
+type Surge struct {
+	Copy, Original string
+	Patched        []string // paths that live reload has written; they are no data
+}
 
 // record returns the file that names what the copy had before its first start. Its time is that of this start.
 func (s Surge) record() string { return filepath.Join(s.Copy, ".deployed") }
@@ -37,6 +40,11 @@ func (s Surge) open(do func(copied, original *os.Root, source map[string]bool) e
 	source := map[string]bool{}
 	for name := range readWritten(s.Original).modes { // any order: it is a set
 		for name = strings.TrimPrefix(name, publicFolder); name != "."; name = path.Dir(name) {
+			source[name] = true
+		}
+	}
+	for _, file := range s.Patched {
+		if name, below := strings.CutPrefix(file, s.Original+"/"+publicFolder); below {
 			source[name] = true
 		}
 	}

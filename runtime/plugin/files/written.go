@@ -98,3 +98,18 @@ func GivePrivate(dir string, uid, gid int) error {
 	}
 	return nil
 }
+
+// SourceOf returns the folder files/ of the instance that has a path, and when its recipe was written. It returns ""
+// for a path of no such folder. data is the folder of the agent.
+func SourceOf(data, name string) (folder string, written time.Time) {
+	rest, below := strings.CutPrefix(name, data+"/instances/")
+	parts := strings.SplitN(rest+"/", "/", 3) // see Dir
+	if !below || len(parts) < 3 || !strings.HasPrefix(parts[2], publicFolder) {
+		return "", written
+	}
+	dir := filepath.Join(data, "instances", parts[0], parts[1])
+	if info, err := os.Stat(writtenFile(dir)); err == nil {
+		written = info.ModTime()
+	}
+	return filepath.Join(dir, publicFolder), written
+}

@@ -26,6 +26,7 @@ type command struct {
 	call   *plugin.Call // without what belongs to one operation
 	image  *image       // nil unless its component is one
 	digest string       // of the variables of the instance and the rendered files
+	former *record      // of the process that a Restart replaces
 }
 
 // account returns the user of the service; "" for that of the agent.

@@ -122,6 +122,9 @@ func (k *checker) owns(at netip.AddrPort, foreign []string) bool {
 
 // foreign returns the sockets that listen on the port of a service before it starts.
 func (want command) foreign(ctx context.Context, machine string) (inodes []string) {
+	if want.former != nil {
+		return want.former.Foreign
+	}
 	if want.web() != nil { // it may listen on any port
 		all, _ := sockets(0, true)
 		for _, s := range all {

@@ -150,6 +150,7 @@ func (v *service) begin() {
 		all.Wait()
 	}
 	all.Go(func() {
+		v.deferChecks(ctx)
 		running, ended := context.WithCancel(ctx)
 		var checks sync.WaitGroup
 		want, _ := v.current()

@@ -1,0 +1,92 @@
+package agent
+
+import (
+	"time"
+
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/message"
+)
+
+// ProgramPhase says what a service or a job needs to use files that were changed on its machine.
+type ProgramPhase uint8
+
+// The phases of programs.
+const (
+	ProgramIdle     ProgramPhase = iota // nothing: it is stopped on request, or waits for others
+	ProgramStarting                     // its start is due or under way
+	ProgramStarted                      // another process, which the effect handler starts alone
+	ProgramDone                         // a ServicePatched, which runs the job again
+	ProgramFailed                       // a ServicePatched, which starts it
+)
+
+// Program is a deployed instance with a service or a job.
+type Program struct {
+	View    View
+	Phase   ProgramPhase
+	Failure *lifecycle.Failure // for ProgramFailed
+}
+
+// Programs returns those of the machine. It changes no state.
+func (a *Agent) Programs(now time.Time) (list []Program) {
+	for _, i := range a.order {
+		if in := &a.insts[i]; in.parent >= 0 && in.state != lifecycle.NotDeployed &&
+			(a.policy(i).Service() || a.policy(i).Job) {
+			list = append(list, Program{a.view(i), a.phase(i, now), in.problem})
+		}
+	}
+	return list
+}
+
+func (a *Agent) phase(i int32, now time.Time) ProgramPhase {
+	switch in := &a.insts[i]; {
+	case a.leaving || a.ends():
+		return ProgramIdle
+	case a.runsRecipe(i, lifecycle.Start):
+		return ProgramStarting
+	case in.active() && !a.policy(i).Job:
+		return ProgramStarted
+	case a.restored || a.missing(i) != "" || a.insts[in.parent].state != lifecycle.DeployedStarted:
+		return ProgramIdle
+	case !in.retry.IsZero() && !now.Before(in.retry):
+		return ProgramStarting
+	case a.mayRepeat(i):
+		return ProgramDone
+	case in.failedToRun():
+		return ProgramFailed
+	}
+	return ProgramIdle
+}
+
+// servicePatched starts a job again, or a service that has failed. One that had finished has got a new process.
+func (a *Agent) servicePatched(path string) {
+	i, known := a.paths[path]
+	if !known {
+		return
+	}
+	if in := &a.insts[i]; a.done(i) && in.failedIn(lifecycle.Finished) {
+		in.process, in.problem, in.since = processReady, nil, a.now
+		a.notify(i, onRequest)
+	} else if a.mayRepeat(i) {
+		in.retry = a.now
+		a.setRetryTimer()
+	}
+	a.resetTries(i)
+}
+
+// mayRepeat reports whether an instance is a job that has succeeded, and that nothing runs in.
+func (a *Agent) mayRepeat(i int32) bool {
+	return a.done(i) && a.policy(i).Job && len(a.insts[i].children) == 0
+}
+
+// dueStart returns the step for an instance whose time has come. A job that runs again keeps its exports (LC-174).
+// The manager sees it starting, so that no plan interrupts it (LC-178).
+func (a *Agent) dueStart(i int32) step {
+	if !a.mayRepeat(i) {
+		return step{what: stepStart, inst: i, why: message.Why{Kind: message.WhyRetry}}
+	}
+	if a.keepExports(i, true); !a.insts[i].keepsExports {
+		a.unlisten(i)
+	}
+	a.insts[i].state = lifecycle.DeployedStopped
+	return step{what: stepStart, inst: i, why: onRequest}
+}

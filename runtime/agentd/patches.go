@@ -1,0 +1,70 @@
+package agentd
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/patch"
+	"github.com/roboconf/workbench/runtime/patch/tree"
+	"github.com/roboconf/workbench/runtime/plugin/files"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+	"github.com/roboconf/workbench/runtime/plugin/service"
+)
+
+// servePatches begins to accept the clients of package patch, until the context ends. Only the account of the agent
+// can reach the socket.
+func (h *effectHandler) servePatches(ctx context.Context) error {
+	services, real := h.services.(*service.Supervisor)
+	if !real || h.c.Dir != patch.AgentDir {
+		return nil
+	}
+	o := tree.Options{
+		Dir: patch.Dir, Inherited: tree.InheritedPrefix, Mounts: tree.Mounts,
+		Source: func(name string) (string, time.Time) { return files.SourceOf(h.c.Dir, name) },
+	}
+	for _, encoded := range h.c.Programs {
+		p, _ := program.Decode(encoded) // its start reports that
+		o.Keep = append(o.Keep, filepath.Clean(p.Dir))
+	}
+	changed, err := tree.Open(o)
+	if err = errors.Join(err, os.RemoveAll(patch.Socket)); err != nil {
+		return err
+	}
+	listener, err := net.Listen("unix", patch.Socket)
+	if err != nil {
+		return err
+	}
+	h.patches = &patch.Server{Files: changed, Processes: &programs{h: h, services: services, work: ctx}}
+	h.all.Go(func() {
+		<-ctx.Done()
+		_ = listener.Close() // it ends Accept
+	})
+	h.all.Go(func() {
+		for stream, err := listener.Accept(); err == nil; stream, err = listener.Accept() {
+			h.all.Go(func() { h.patches.Serve(ctx, stream) })
+		}
+	})
+	return nil
+}
+
+// undoPatches restores the directory of an instance before a recipe replaces or removes its files.
+func (h *effectHandler) undoPatches(dir string, r agent.Run) error {
+	if h.patches == nil || !r.Replace && r.Op != lifecycle.Initialize && r.Op != lifecycle.Undeploy {
+		return nil
+	}
+	return h.patches.Reset(dir)
+}
+
+// patchedFiles returns the paths that come from a client, not from a program.
+func (h *effectHandler) patchedFiles() []string {
+	if h.patches == nil {
+		return nil
+	}
+	return h.patches.Files.Copied()
+}

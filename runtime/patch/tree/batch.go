@@ -1,0 +1,205 @@
+package tree
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/patch"
+)
+
+const (
+	// unfinished is the name of a file until it is complete. Watchers take it for the backup of an editor.
+	unfinished = ".roboconf-patch~"
+	// pythonCache has the compiled modules of a folder, as NAME.TAG.pyc (PEP 3147).
+	pythonCache = "__pycache__"
+)
+
+// batch implements patch.Batch.
+type batch struct {
+	*Tree
+	mounts    []string
+	inherited map[string]bool
+	owners    map[string]owner
+	emptied   map[string]bool // folders that have lost something
+	result    patch.Result
+	err       error
+}
+
+func (b *batch) Add(f patch.File, content io.Reader, size int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.report(f.Path, b.apply(f, node{mode: f.Mode &^ fs.ModeType, content: content, size: size}))
+}
+
+func (b *batch) apply(f patch.File, n node) (err error) {
+	switch {
+	case !path.IsAbs(f.Path) || path.Clean(f.Path) != f.Path || f.Path == "/":
+		return i18n.Errorf("it is not the absolute path of a file")
+	case f.Kind == patch.Removed:
+		return b.remove(f.Path)
+	case f.Kind == patch.Link:
+		n = node{mode: fs.ModeSymlink, target: f.Target}
+	}
+	if f.Owner != "" {
+		o, known := b.owners[f.Owner]
+		if !known {
+			if o, err = lookUpOwner(f.Owner); err != nil {
+				return err
+			}
+		}
+		n.owner, b.owners[f.Owner] = &o, o
+	}
+	return b.put(f.Path, n)
+}
+
+func (b *batch) report(name string, err error) {
+	switch r := &b.result; {
+	case err == nil:
+		r.Changed = append(r.Changed, name)
+	case errors.Is(err, errMounted):
+		r.Mounted = append(r.Mounted, name)
+	case errors.Is(err, errWritten):
+		r.Written = append(r.Written, name)
+	case !errors.Is(err, errEqual):
+		b.err = cmp.Or(b.err, i18n.Errorf("write %s: %w", name, err))
+	}
+}
+
+func (b *batch) End() (patch.Result, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, dir := range slices.Sorted(maps.Keys(b.emptied)) {
+		// A folder that cannot be removed harms nothing.
+		for _, info := b.locate(dir); info != nil && info.IsDir() && b.remove(dir) == nil; {
+			dir = path.Dir(dir)
+		}
+	}
+	return b.result, b.err
+}
+
+// remove removes a file or an empty folder.
+func (b *batch) remove(name string) error {
+	name, old := b.locate(name)
+	switch {
+	case b.mounted(name):
+		return errMounted
+	case old == nil || old.IsDir() && b.needs(name):
+		return errEqual
+	}
+	if err := b.check(name); err != nil {
+		return err
+	}
+	b.emptied[path.Dir(name)] = true
+	return b.delete(name)
+}
+
+// needs reports whether a folder has to stay. Python would import one with only its cache as a package (PEP 420).
+func (b *batch) needs(dir string) bool {
+	source, _ := b.o.Source(dir)
+	f, err := os.Open(dir)
+	if err != nil {
+		return true
+	}
+	defer f.Close()
+	names, _ := f.Readdirnames(2) // io.EOF for none
+	return len(names) > 1 || len(names) == 1 && names[0] != pythonCache || dir == source ||
+		slices.Contains(b.o.Keep, dir) || path.Dir(dir) == "/" && b.ledger.entries[dir].Origin != added
+}
+
+// delete removes a checked path with all that is below it.
+func (b *batch) delete(name string) error {
+	old, err := os.Lstat(name)
+	if err != nil {
+		return err
+	}
+	if old.IsDir() {
+		_ = os.RemoveAll(path.Join(name, pythonCache)) // the removal of the folder reports these errors
+		below, _ := os.ReadDir(name)
+		for _, e := range below {
+			if err := b.delete(path.Join(name, e.Name())); err != nil {
+				return err
+			}
+		}
+	}
+	if err := b.record(name, old, Stamp{}); err != nil {
+		return err
+	}
+	removeCompiled(name)
+	if err := os.Remove(name); err != nil || b.ledger.entries[name].Origin != added {
+		return err
+	}
+	return b.ledger.set(Entry{Path: name, Origin: forgotten})
+}
+
+// put makes a path a node, and those above it folders.
+func (b *batch) put(name string, n node) error {
+	name, old := b.locate(name)
+	if b.mounted(name) {
+		return errMounted
+	}
+	if n.inherit(old); old == nil {
+		if _, above := b.locate(path.Dir(name)); above == nil || !above.IsDir() {
+			if err := b.put(path.Dir(name), node{mode: fs.ModeDir | 0o755, owner: n.owner}); err != nil {
+				return err
+			}
+		}
+		return b.replace(name, nil, n)
+	}
+	return withNode(name, func(has node) error {
+		if n.equals(has) {
+			return errEqual
+		}
+		err := b.check(name)
+		if err == nil && (old.IsDir() || n.mode.IsDir()) { // rename(2) does not swap these
+			old, err = nil, b.delete(name)
+		}
+		if err != nil {
+			return err
+		}
+		return b.replace(name, old, n)
+	})
+}
+
+// replace writes a node beside a path, and renames it.
+func (b *batch) replace(name string, old fs.FileInfo, n node) error {
+	next := path.Join(path.Dir(name), unfinished)
+	defer os.Remove(next)
+	err := n.write(next)
+	// Python keeps a compiled module for a source with the same second and size (PEP 552), and nginx its ETag.
+	if now := lstat(next); err == nil && now != nil && old != nil && n.mode.IsRegular() {
+		if last := old.ModTime().Unix(); now.ModTime().Unix() <= last {
+			err = os.Chtimes(next, time.Time{}, time.Unix(last+1, 0))
+		}
+	}
+	if err == nil {
+		err = b.record(name, old, stampOf(lstat(next)))
+	}
+	if err != nil {
+		return err
+	}
+	removeCompiled(name)
+	return os.Rename(next, name)
+}
+
+// removeCompiled removes what Python has compiled from a file, because it does not check all of that (PEP 552).
+func removeCompiled(name string) {
+	if path.Ext(name) != ".py" {
+		return
+	}
+	cache := path.Join(path.Dir(name), pythonCache)
+	all, _ := os.ReadDir(cache) // it may be missing
+	for _, e := range all {
+		if strings.HasPrefix(e.Name(), strings.TrimSuffix(path.Base(name), "py")) {
+			_ = os.Remove(path.Join(cache, e.Name()))
+		}
+	}
+}

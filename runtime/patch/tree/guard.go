@@ -1,0 +1,116 @@
+package tree
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Why a path stays as it is. These are no failures.
+var (
+	errEqual   = errors.New("equal")
+	errMounted = errors.New("mounted")
+	errWritten = errors.New("written")
+)
+
+// maxLinks is the limit of Linux for one path (path_resolution(7)).
+const maxLinks = 40
+
+// Mounts returns the points of all mounts of this process but the root.
+func Mounts() ([]string, error) {
+	text, err := os.ReadFile("/proc/self/mounts")
+	return parseMounts(string(text)), err
+}
+
+// parseMounts reads the format of getmntent(3).
+func parseMounts(text string) (points []string) {
+	escapes := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
+	for line := range strings.Lines(text) {
+		if fields := strings.Split(line, " "); len(fields) > 2 && fields[1] != "/" {
+			points = append(points, escapes.Replace(fields[1]))
+		}
+	}
+	return points
+}
+
+// follow returns where a path leads, also if that is missing. It does not follow a link that was copied, because the
+// client names no path below its own links.
+func (b *batch) follow(name string, links *int) string {
+	if name == "/" {
+		return name
+	}
+	dir := b.follow(path.Dir(name), links)
+	name = path.Join(dir, path.Base(name))
+	target, err := os.Readlink(name)
+	if err != nil || *links >= maxLinks || b.ledger.entries[name].Origin != same {
+		return name
+	}
+	if *links++; !path.IsAbs(target) {
+		target = dir + "/" + target
+	}
+	return b.follow(path.Clean(target), links)
+}
+
+// locate returns a path without links above it, and what it is; nil if it is missing.
+func (b *batch) locate(name string) (string, fs.FileInfo) {
+	name = path.Join(b.follow(path.Dir(name), new(0)), path.Base(name))
+	for dir := path.Dir(name); dir != "/"; dir = path.Dir(dir) {
+		if info := lstat(dir); info == nil || !info.IsDir() {
+			return name, nil
+		}
+	}
+	return name, lstat(name)
+}
+
+// lstat returns nil for a missing path. Other errors show when it is changed.
+func lstat(name string) fs.FileInfo {
+	info, _ := os.Lstat(name)
+	return info
+}
+
+// mounted reports whether a path is in a mount, or is a link into one. A volume that has a whole recipe does not count.
+func (b *batch) mounted(name string) bool {
+	source, _ := b.o.Source(name)
+	target := b.follow(name, new(0))
+	return slices.ContainsFunc(b.mounts, func(point string) bool {
+		return (within(name, point) || within(target, point)) && !within(source, point)
+	})
+}
+
+// check returns why a path, or something below it, must stay.
+func (b *batch) check(top string) error {
+	return filepath.Walk(top, func(name string, info fs.FileInfo, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case name != top && b.mounted(name):
+			return errMounted
+		case info.IsDir() && info.Name() == pythonCache:
+			return fs.SkipDir
+		case !info.IsDir() && b.written(name, info):
+			return errWritten
+		}
+		return nil
+	})
+}
+
+// written reports whether the program has written a file.
+func (b *batch) written(name string, info fs.FileInfo) bool {
+	if b.inherited[name] || lstat(name+"-wal") != nil { // SQLite writes there first (sqlite.org/wal.html)
+		return true
+	}
+	if e, has := b.ledger.entries[name]; has {
+		return !e.Has(stampOf(info))
+	}
+	source, since := b.o.Source(name)
+	if source == "" {
+		since = b.began
+	}
+	// An image may have times of the future, and entry points change owners. A whole second was set, not taken.
+	modified, changed := info.ModTime(), changeTime(info)
+	return modified.After(since) && changed.After(since) && (modified.Nanosecond() != 0 || changed.Nanosecond() == 0)
+}

@@ -1,0 +1,181 @@
+// Package tree changes the files of a container so that the changes can be undone.
+package tree
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/patch"
+)
+
+// InheritedPrefix begins the names of files that list what the program wrote in an earlier container, separated by zero
+// bytes. The times of those files do not tell them from those of the image.
+const InheritedPrefix = "/.roboconf/inherited-"
+
+// Options configure a Tree.
+type Options struct {
+	Dir       string // has the ledger and the originals
+	Inherited string // InheritedPrefix; "" for none
+	// Mounts returns the points of all mounts but the root.
+	Mounts func() ([]string, error)
+	// Source returns the folder of a recipe's source that has a path, and when it was written; "" for a path of the image.
+	Source func(name string) (folder string, written time.Time)
+	// Keep are folders that stay when they are empty, because programs run in them.
+	Keep []string
+}
+
+// Tree implements patch.Files. It keeps one original of each changed path, and stores an entry before each change.
+type Tree struct {
+	o     Options
+	began time.Time // of the first agent process, so before any program
+
+	mu     sync.Mutex
+	ledger ledger
+}
+
+// Open continues with what an earlier process has left in the folder.
+func Open(o Options) (*Tree, error) {
+	first := path.Join(o.Dir, "began")
+	if err := cmp.Or(os.MkdirAll(path.Join(o.Dir, "originals"), 0o700), create(first)); err != nil {
+		return nil, err
+	}
+	info, err := os.Stat(first)
+	if err != nil {
+		return nil, err
+	}
+	t := &Tree{o: o, began: info.ModTime()}
+	return t, t.ledger.open(path.Join(o.Dir, LedgerFile))
+}
+
+// create creates an empty file, unless it exists.
+func create(name string) error {
+	f, err := os.OpenFile(name, os.O_RDONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	return f.Close()
+}
+
+// original returns where the original of a path is kept.
+func (t *Tree) original(name string) string {
+	return fmt.Sprintf("%s/originals/%x", t.o.Dir, sha256.Sum256([]byte(name)))
+}
+
+// Begin implements patch.Files.
+func (t *Tree) Begin() patch.Batch { return t.begin() }
+
+func (t *Tree) begin() *batch {
+	b := &batch{Tree: t, inherited: map[string]bool{}, emptied: map[string]bool{}, owners: map[string]owner{}}
+	if b.mounts, b.err = t.o.Mounts(); b.err != nil {
+		b.mounts = []string{"/"}
+	}
+	if t.o.Inherited != "" {
+		lists, _ := filepath.Glob(t.o.Inherited + "*") // the pattern is valid
+		for _, list := range lists {
+			text, _ := os.ReadFile(list) // it is never removed
+			for name := range strings.SplitSeq(string(text), "\x00") {
+				b.inherited[name] = true
+			}
+		}
+	}
+	return b
+}
+
+// Copied implements patch.Files.
+func (t *Tree) Copied() (names []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for name, e := range t.ledger.entries {
+		if info, err := os.Lstat(name); err == nil && e.Has(stampOf(info)) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// Reset implements patch.Files. For another folder than the root it also forgets the files, which the caller replaces.
+func (t *Tree) Reset(folder string) (changed bool, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	entries := t.ledger.entries
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(entries)), func(name string) bool { return !within(name, folder) })
+	if len(names) == 0 {
+		return false, nil
+	}
+	b := t.begin()
+	for _, name := range slices.Backward(names) {
+		if entries[name].Origin == added {
+			b.report(name, b.remove(name))
+		}
+	}
+	for _, name := range names {
+		if entries[name].Origin == saved {
+			b.report(name, withNode(t.original(name), func(n node) error { return b.put(name, n) }))
+		}
+	}
+	if b.err == nil {
+		b.err = t.dropOriginals(names, folder != "/")
+	}
+	return len(b.result.Changed) > 0, b.err
+}
+
+// dropOriginals ends a reset. Entries stay unless forget is set, because engines list restored files as changed.
+func (t *Tree) dropOriginals(names []string, forget bool) error {
+	for _, name := range names {
+		if e, has := t.ledger.entries[name]; has && !forget {
+			t.ledger.entries[name] = Entry{Path: name, Stamps: e.Stamps}
+		} else {
+			delete(t.ledger.entries, name)
+		}
+	}
+	err := t.ledger.rewrite()
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		err = cmp.Or(err, os.RemoveAll(t.original(name)))
+	}
+	for _, e := range t.ledger.entries {
+		if e.Origin != same {
+			return err
+		}
+	}
+	return cmp.Or(err, os.RemoveAll(path.Join(t.o.Dir, patch.Marker)))
+}
+
+// record prepares a change of a path. old is nil if it is missing, and next is zero if it will be.
+func (t *Tree) record(name string, old fs.FileInfo, next Stamp) error {
+	e := Entry{Path: name, Origin: t.ledger.entries[name].Origin, Stamps: [2]Stamp{next, stampOf(old)}}
+	if e.Origin != same {
+		return t.ledger.set(e)
+	}
+	err := create(path.Join(t.o.Dir, patch.Marker))
+	if e.Origin = added; old != nil {
+		e.Origin = saved
+		err = errors.Join(err, withNode(name, func(n node) error { return n.write(t.original(name)) }))
+	}
+	if _, has := t.ledger.entries[path.Dir(name)]; !has { // engines list it as changed from now on
+		err = errors.Join(err, t.ledger.set(Entry{Path: path.Dir(name), Stamps: [2]Stamp{{Folder: true}}}))
+	}
+	if err != nil {
+		return err
+	}
+	return t.ledger.set(e)
+}
+
+// within reports whether a path is a folder or below it.
+func within(name, folder string) bool {
+	return name == folder || folder == "/" || strings.HasPrefix(name, folder+"/")
+}

@@ -1,0 +1,228 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/patch"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+)
+
+// The times of a restart for changed files.
+const (
+	// quickStop is how long a process may ignore its signal, unless timeout.stop is set. One that computes gets busyStop.
+	quickStop = time.Second
+	busyStop  = 4 * time.Second
+	// uncheckedTime is how long the checks wait for the port, because they would take the processor from the program.
+	uncheckedTime = 3 * time.Second
+	// A restart stops waiting for the port of a program that is idle, as nodemon is after a crash, or computes for ever.
+	idleWait    = 5 * time.Second
+	longestWait = 30 * time.Second
+)
+
+// Restart replaces the process of a started service, whose state and exports stay. No recipe may run meanwhile. It does
+// nothing and returns false if the failure of the process has been reported.
+func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted, killed bool) {
+	path := c.View.Path
+	var want command
+	var r plugin.Result
+	old := s.find(path)
+	if old != nil {
+		if old.hold(); old.reported == agent.ServiceExited {
+			return false, false
+		}
+		s.forget(path)
+		var err error
+		killed, err = old.stopQuickly(ctx)
+		want, r = old.want, plugin.ResultOf(err)
+		want.digest, want.former = old.record.Digest, new(old.record)
+		old.release()
+	}
+	if old == nil || old.reported == agent.ServiceFinished {
+		s.o.Post(agent.ServiceChanged{Path: path, State: agent.ServicePatched})
+		want, r = s.configure(c)
+	}
+	if !r.Failed() {
+		_, r = s.spawn(ctx, want, agent.ServicePatched)
+	}
+	if r.Failed() {
+		s.watch(gone(s, path, r))
+	}
+	s.Resume(path)
+	return true, killed
+}
+
+func (v *service) stopQuickly(ctx context.Context) (killed bool, err error) {
+	how := v.record.stopping()
+	if v.daemon == nil || limit(v.record.Recipe, lifecycle.Stop, 0) > 0 {
+		return v.stop(ctx, how)
+	}
+	ctx, kill := context.WithTimeout(ctx, busyStop)
+	defer kill()
+	defer time.AfterFunc(quickStop, func() {
+		process.Until(ctx, func() bool { return !slices.ContainsFunc(v.daemon.Members(), process.Busy) })
+		kill()
+	}).Stop()
+	return v.stop(ctx, how)
+}
+
+// entrances returns the addresses at which other machines call a service.
+func (v *service) entrances() (list []netip.AddrPort) {
+	want, _ := v.current()
+	port, _ := want.port() // the check reports a wrong one
+	ports := []uint16{port}
+	switch {
+	case want.web() != nil:
+		ports = []uint16{want.web().Port}
+	case want.image != nil:
+		ports = append(ports, want.image.Ports...)
+	}
+	for _, port := range ports {
+		if port != 0 && !slices.Contains(debugPorts, port) {
+			list = append(list, netip.AddrPortFrom(addresses(v.o.Address)[0], port))
+		}
+	}
+	return list
+}
+
+// accepts reports whether an address of this machine listens. That costs far less than reading /proc/net/tcp.
+func accepts(at netip.AddrPort) bool {
+	c, err := net.DialTimeout("tcp", at.String(), 100*time.Millisecond)
+	return err == nil && c.Close() == nil
+}
+
+// awaitPort reports whether one of some addresses listens before the process or the context ends, or a channel closes.
+func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-chan struct{}) bool {
+	for began := time.Now(); len(at) > 0; {
+		if slices.ContainsFunc(at, accepts) {
+			return true
+		}
+		select {
+		case <-time.After(min(max(time.Since(began)/100, 3*time.Millisecond), 100*time.Millisecond)):
+			continue
+		case <-over:
+		case <-v.daemon.Done():
+		case <-ctx.Done():
+		}
+		break
+	}
+	return false
+}
+
+// awaitServing returns Serving, or Running if the process does not get there, or Idle if its state tells more.
+func (v *service) awaitServing(ctx context.Context, at []netip.AddrPort) patch.State {
+	began := time.Now()
+	for seen := (activity{busyAt: began}); len(at) > 0; {
+		limited, cancel := context.WithTimeout(ctx, time.Second)
+		serves, timedOut := v.awaitPort(limited, at, v.settled), limited.Err() != nil
+		if cancel(); serves {
+			return patch.Serving
+		} else if !timedOut || ctx.Err() != nil {
+			return patch.Idle
+		}
+		if _, idle := seen.update(0, v.daemon.Members()); idle >= idleWait || time.Since(began) >= longestWait {
+			break
+		}
+	}
+	return patch.Running
+}
+
+// deferChecks waits until the process of a Restart listens where the former one did.
+func (v *service) deferChecks(ctx context.Context) {
+	want, _ := v.current()
+	if want.former == nil || want.call.View.Policy.Ready.Kind == model.ReadyNone {
+		return
+	}
+	at := v.entrances()
+	if web := want.former.Web; web.IsValid() {
+		at = []netip.AddrPort{dialAddress(web, false)}
+	}
+	ctx, cancel := context.WithTimeout(ctx, uncheckedTime)
+	defer cancel()
+	v.awaitPort(ctx, at, nil)
+}
+
+// Await waits until a service listens, or with checked until it has its first state, and returns what it does.
+func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch.Outcome {
+	v, o := s.find(path), patch.Outcome{Path: path}
+	if v == nil {
+		return o
+	}
+	var at []netip.AddrPort
+	if !v.exited() {
+		if at = v.entrances(); !checked {
+			o.State = v.awaitServing(ctx, at)
+		}
+	}
+	if o.State != patch.Idle {
+		return o
+	}
+	var state agent.ServiceChanged
+	known := func() bool {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		state = v.state
+		return state.State >= agent.ServiceExited || state.State != 0 && !v.exited()
+	}
+	if !process.Until(ctx, func() bool { return known() || s.find(path) != v }) || !known() {
+		return o // it was stopped or replaced
+	}
+	switch o.Cause = state.Error; state.State {
+	case agent.ServiceReady:
+		if o.State = patch.Running; slices.ContainsFunc(at, accepts) {
+			o.State = patch.Serving
+		}
+	case agent.ServiceFinished:
+		o.State = patch.Finished
+	case agent.ServiceUnready:
+		o.State = patch.Unready
+	default:
+		o.State = patch.Ended
+	}
+	return o
+}
+
+// LastLines returns the end of the output of the last process of an instance.
+func (s *Supervisor) LastLines(c *plugin.Call) (lines []string) {
+	const most = 20
+	want, _ := s.command(c) // it has the secrets of an image if that has run
+	t := tail{folder: s.folder(c.View.Path), secrets: want.call.Secrets}
+	t.scan(0, lastPart, func(line string) { lines = append(lines, line) })
+	return lines[max(0, len(lines)-most):]
+}
+
+// RunBeside runs a command like the program of an image, to its end.
+func (s *Supervisor) RunBeside(ctx context.Context, c *plugin.Call, command patch.Command, most time.Duration) error {
+	want, err := s.command(c)
+	if err != nil {
+		return err
+	}
+	d := &want.image.direct
+	if command.User != "" {
+		a, err := program.LookUp(os.DirFS("/"), command.User)
+		if err != nil {
+			return err
+		}
+		d.UID, d.GID, d.Groups, d.Env = a.UID, a.GID, a.Groups, append(d.Env, "HOME="+a.Home)
+	}
+	d.Dir, d.Env = cmp.Or(command.Dir, d.Dir), append(d.Env, command.Env...)
+	run, err := want.image.command(command.Args)
+	if err == nil {
+		err = run.Check(ctx, most)
+	}
+	if err != nil {
+		return i18n.Errorf(process.MaskText(i18n.FromError(err), want.call.Secrets))
+	}
+	return nil
+}
