@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/moby/patternmatcher"
@@ -73,6 +74,13 @@ func (c *Context) Ignores(name string) bool {
 	return ignored
 }
 
+// MayKeepBelow reports whether a line with ! may bring back a part of an ignored folder.
+func (c *Context) MayKeepBelow(dir string) bool {
+	return slices.ContainsFunc(c.matcher.Patterns(), func(p *patternmatcher.Pattern) bool {
+		return p.Exclusion() && (strings.Contains(p.String(), "**") || overlaps(filepath.ToSlash(p.String()), dir))
+	})
+}
+
 // Walk calls visit for a path of the context and for all below it, as far as a builder gets them.
 func (c *Context) Walk(start string, visit func(name string, d fs.DirEntry) error) error {
 	return fs.WalkDir(os.DirFS(c.Dir), start, func(name string, d fs.DirEntry, err error) error {
@@ -83,7 +91,7 @@ func (c *Context) Walk(start string, visit func(name string, d fs.DirEntry) erro
 			return err
 		case !c.Ignores(name):
 			return visit(name, d)
-		case d != nil && d.IsDir() && !c.matcher.Exclusions(): // otherwise a line with ! may bring a part of it back
+		case d != nil && d.IsDir() && !c.MayKeepBelow(name):
 			return fs.SkipDir
 		}
 		return nil

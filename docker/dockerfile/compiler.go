@@ -1,0 +1,56 @@
+package dockerfile
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// Compiler is a stage whose last step can run again in a container of that stage, which is much faster than a build.
+type Compiler struct {
+	Stage   string
+	Command string           // for a shell, in the folder of the stage
+	Outputs map[string]Place // by their path in the stage; they may be folders
+}
+
+// Compiler returns the only such stage; false if there is none.
+func (f *Flow) Compiler() (Compiler, bool) {
+	s, c := f.compiler()
+	return c, s != nil
+}
+
+func (f *Flow) compiler() (*stage, Compiler) {
+	at := slices.IndexFunc(f.stages, func(s *stage) bool { return slices.ContainsFunc(s.steps, step.compiles) })
+	if at < 0 || at != len(f.stages)-2 {
+		return nil, Compiler{}
+	}
+	s, target := f.stages[at], f.stages[at+1]
+	last := len(s.steps) - 1
+	// A container of a stage does not have its arguments.
+	unfit := func(t step) bool { return t.Keyword == "ARG" || t.Keyword == "SHELL" || t.compiles() }
+	if s.name == "" || s.parent != nil || target.parent == s || slices.ContainsFunc(s.steps[:last], unfit) {
+		return nil, Compiler{}
+	}
+	c := Compiler{Stage: s.name, Command: strings.Join(s.steps[last].Args, " "), Outputs: map[string]Place{}}
+	for _, t := range target.steps {
+		for _, p := range c.Outputs { // the order does not matter
+			if t.reads(p) {
+				return nil, Compiler{}
+			}
+		}
+		if t.from != s {
+			continue
+		}
+		source := path.Clean("/" + t.Args[0])
+		place, sure := t.placeOf(path.Base(source), "")
+		_, twice := c.Outputs[source]
+		if !sure || twice || len(t.Args) != 2 || strings.ContainsAny(source+place.Path+place.Owner, "*?[$") {
+			return nil, Compiler{}
+		}
+		c.Outputs[source] = place
+	}
+	if len(c.Outputs) == 0 {
+		return nil, Compiler{}
+	}
+	return s, c
+}

@@ -1,0 +1,257 @@
+package dockerfile
+
+import (
+	"cmp"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Flow says what a build does with each file of its context. In doubt, a step reads the file.
+type Flow struct {
+	stages []*stage // the last one is the target
+	exists func(name string) bool
+}
+
+// Settings are what a Flow needs besides the text.
+type Settings struct {
+	Target string
+	Args   map[string]string
+	Dir    string                 // the folder of the built image; "" if it is not known
+	Exists func(name string) bool // reports whether the context has a file
+}
+
+// Place is a file of an image.
+type Place struct {
+	Path  string
+	Owner string      // as in --chown
+	Mode  fs.FileMode // of --chmod; 0 for that of the source
+}
+
+// Fate is what becomes of a file. The zero value means that the image does not depend on it.
+type Fate struct {
+	Places   []Place // its copies
+	Read     bool    // a step may make something else of it
+	Compiled []Place // its copies in the stage of Flow.Compiler, which Read leaves out
+}
+
+type stage struct {
+	name   string
+	line   int
+	parent *stage
+	steps  []step
+	dir    string // unknownDir until a WORKDIR sets it
+	values map[string]string
+}
+
+// unknownDir stands for the folder of a base image. Like the value of an unknown variable, it has a dollar sign.
+const unknownDir = "/$"
+
+// step is an instruction, with the variables of a COPY replaced.
+type step struct {
+	Instruction
+	dir      string
+	from     *stage // of COPY --from; nil for the context or an image
+	commands []command
+}
+
+func (i Instruction) flag(name string) string {
+	for _, f := range i.Flags {
+		if value, is := strings.CutPrefix(f, "--"+name+"="); is {
+			return value
+		}
+	}
+	return ""
+}
+
+// NewFlow reads the stages up to the target.
+func NewFlow(text string, o Settings) *Flow {
+	f, global := &Flow{exists: o.Exists}, &stage{values: map[string]string{}}
+	s := global
+	for _, i := range Parse(text) {
+		if i.Keyword != "FROM" || len(i.Args) == 0 {
+			f.add(s, i, o.Args, global.values)
+			continue
+		}
+		if o.Target != "" && strings.EqualFold(s.name, o.Target) {
+			break
+		}
+		s = &stage{line: i.Line, parent: f.named(expand(i.Args[0], global.values)), dir: unknownDir}
+		if s.values = map[string]string{}; s.parent != nil {
+			s.dir, s.values = s.parent.dir, maps.Clone(s.parent.values)
+		}
+		if len(i.Args) == 3 {
+			s.name = i.Args[2]
+		}
+		f.stages = append(f.stages, s)
+	}
+	if s.dir == unknownDir && o.Dir != "" {
+		for n := range s.steps {
+			s.steps[n].dir = o.Dir
+		}
+	}
+	return f
+}
+
+func (f *Flow) named(name string) *stage {
+	for n, s := range f.stages {
+		if name != "" && strings.EqualFold(s.name, name) || name == strconv.Itoa(n) {
+			return s
+		}
+	}
+	return nil
+}
+
+func (f *Flow) add(s *stage, i Instruction, args, global map[string]string) {
+	t := step{Instruction: i, dir: s.dir}
+	word := func(text string) string { return expand(strings.Trim(text, `"'`), s.values) }
+	switch {
+	case len(i.Args) == 0:
+		return
+	case i.Keyword == "ENV" && !strings.Contains(i.Args[0], "="):
+		s.values[i.Args[0]] = word(strings.Join(i.Args[1:], " "))
+	case i.Keyword == "ENV" || i.Keyword == "ARG":
+		for _, item := range i.Args {
+			name, value, _ := strings.Cut(item, "=")
+			if s.values[name] = word(value); i.Keyword == "ARG" {
+				s.values[name] = cmp.Or(args[name], s.values[name], global[name])
+			}
+		}
+	case i.Keyword == "WORKDIR":
+		s.dir = resolve(s.dir, word(strings.Join(i.Args, " ")))
+	case i.Keyword == "RUN":
+		t.commands = commandsOf(t, s.values)
+	case i.copies():
+		for _, list := range [][]string{i.Args, i.Flags} {
+			for n := range list {
+				list[n] = word(list[n])
+			}
+		}
+		if from := f.named(i.flag("from")); from != s {
+			t.from = from
+		}
+	}
+	s.steps = append(s.steps, t)
+}
+
+func resolve(dir, name string) string {
+	if path.IsAbs(name) {
+		return path.Clean(name)
+	}
+	return path.Join(dir, name)
+}
+
+// Of returns the fate of a file of the context. Its name has slashes.
+func (f *Flow) Of(name string) (fate Fate) {
+	compiler, _ := f.compiler()
+	fates := map[*stage]Fate{}
+	for _, s := range f.stages {
+		fate = fates[s.parent]
+		fate.Places = slices.Clone(fate.Places)
+		for _, t := range s.steps {
+			switch {
+			case t.copies() && !t.Heredoc:
+				f.copy(&fate, t, name, fates[t.from])
+			case t.Keyword != "RUN":
+			case s == compiler && t.compiles():
+				fate.Compiled = slices.Clone(fate.Places)
+				fate.Read = fate.Read || len(fate.Places) > 0 && IsManifest(name)
+			default:
+				fate.Read = fate.Read || f.mounts(t, name, fates) || slices.ContainsFunc(fate.Places, t.reads)
+			}
+		}
+		fates[s] = fate
+	}
+	unknown := func(p Place) bool { return strings.Contains(p.Path+p.Owner, "$") }
+	fate.Read = fate.Read || slices.ContainsFunc(fate.Places, unknown) || slices.ContainsFunc(fate.Compiled, unknown)
+	return fate
+}
+
+// mounts reports whether a RUN gets a file by a bind mount, which is the default type.
+func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
+	for _, flag := range t.Flags {
+		list, is := strings.CutPrefix(flag, "--mount=")
+		options := map[string]string{"type": "bind"}
+		for option := range strings.SplitSeq(list, ",") {
+			key, value, _ := strings.Cut(option, "=")
+			options[key] = value
+		}
+		if !is || options["type"] != "bind" {
+			continue
+		}
+		source, other := cmp.Or(options["source"], options["src"]), fates[f.named(options["from"])]
+		_, takes := below(source, "/"+name)
+		if options["from"] == "" && (takes || strings.Contains(source, "$")) || other.Read || len(other.Places) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// copy applies a COPY or ADD to the fate of a file. other is its fate in the stage of --from.
+func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
+	if !t.hasFlag("from") {
+		other.Places = []Place{{Path: "/" + name}}
+	}
+	if fate.Read = fate.Read || other.Read; other.Compiled != nil {
+		fate.Compiled = other.Compiled
+	}
+	sources, to := t.Args[:len(t.Args)-1], resolve(t.dir, t.Args[len(t.Args)-1])
+	for _, source := range sources {
+		fate.Places = slices.DeleteFunc(fate.Places, func(p Place) bool { // another file may take its place
+			rest, covered := below(to, p.Path)
+			single, _ := t.placeOf(path.Base(source), "")
+			if t.hasFlag("from") {
+				fate.Read = fate.Read || covered && (to != t.dir || single.Path == p.Path)
+				return false
+			}
+			return covered && f.exists(path.Join(source, rest)) || single.Path == p.Path && f.exists(source)
+		})
+		for _, p := range other.Places {
+			rest, takes := below(source, p.Path)
+			if fate.Read = fate.Read || strings.Contains(source+p.Path, "$"); !takes {
+				continue
+			}
+			place, sure := t.placeOf(path.Base(p.Path), rest)
+			fate.Places, fate.Read = append(fate.Places, place), fate.Read || !sure
+		}
+	}
+}
+
+// placeOf returns where a COPY puts a file: rest is its path in a copied folder, "" if the source is the file itself.
+// Then a destination without a last slash is a folder only if the image has that one (Dockerfile reference, "COPY").
+func (t step) placeOf(base, rest string) (p Place, sure bool) {
+	written := t.Args[len(t.Args)-1]
+	mode, err := strconv.ParseUint(cmp.Or(t.flag("chmod"), "0"), 8, 9)
+	p = Place{Path: path.Join(resolve(t.dir, written), rest), Owner: t.flag("chown"), Mode: fs.FileMode(mode)}
+	sure = err == nil && !t.hasFlag("parents", "exclude")
+	switch {
+	case rest != "":
+	case t.Keyword == "ADD" && archive.MatchString(base):
+		sure = false
+	case strings.HasSuffix(written, "/") || path.Base(written) == "." || p.Path == t.dir:
+		p.Path = path.Join(p.Path, base)
+	default:
+		sure = sure && (path.Base(p.Path) == base || path.Ext(base) != "" && path.Ext(p.Path) == path.Ext(base))
+	}
+	return p, sure
+}
+
+// below reports whether a pattern matches an absolute path or one of its folders, and returns the path from there.
+func below(pattern, name string) (rest string, is bool) {
+	rest = name[1:]
+	if pattern = path.Clean("/" + pattern)[1:]; pattern == "" {
+		return rest, true
+	}
+	for part := range strings.SplitSeq(pattern, "/") {
+		var first string
+		first, rest, _ = strings.Cut(rest, "/")
+		if is, _ := path.Match(part, first); !is || first == "" {
+			return "", false
+		}
+	}
+	return rest, true
+}
