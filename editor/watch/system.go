@@ -11,6 +11,7 @@ import (
 // notifier gets changes from the operating system.
 type notifier struct {
 	fs   *fsnotify.Watcher
+	open *descriptors
 	wake chan struct{}
 	done sync.WaitGroup
 
@@ -26,12 +27,18 @@ func openSystem(kindOf func(fsnotify.Event) Kind) (system, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &notifier{fs: w, wake: make(chan struct{}, 1)}
+	n := &notifier{fs: w, open: newDescriptors(), wake: make(chan struct{}, 1)}
 	n.done.Go(func() { n.drain(kindOf) })
 	return n, nil
 }
 
-func (n *notifier) add(dir string) error { return n.fs.Add(dir) }
+func (n *notifier) add(dir string) error {
+	if err := n.open.reserve(dir); err != nil {
+		_ = n.fs.Remove(dir) // it may not have been watched
+		return err
+	}
+	return n.fs.Add(dir)
+}
 
 func (n *notifier) happened() <-chan struct{} { return n.wake }
 

@@ -218,10 +218,12 @@ func (w *watcher) watch() string {
 		return nil
 	})
 	if why == "" && remote(w.dir) {
-		why = "a network file system tells nothing of what others write"
+		why = silentFileSystem
 	}
 	return why
 }
+
+const silentFileSystem = "a network file system tells nothing of what others write"
 
 // hidden reports whether a name is ignored, as in the workspace.
 func hidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }

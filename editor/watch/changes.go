@@ -1,0 +1,172 @@
+package watch
+
+import (
+	"context"
+	"maps"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/fsnotify/fsnotify"
+)
+
+// The pace of Changes. An editor needs far less than burstDelay between the steps of a save.
+const (
+	burstDelay = 10 * time.Millisecond
+	burstLimit = 2 * time.Second
+	// fewPaths is how many one save touches: the file, a backup, a temporary file, a swap file.
+	fewPaths = 4
+	// mostPaths is where reading all files is faster than a list.
+	mostPaths = 2000
+)
+
+// Burst has changes that came close together.
+type Burst struct {
+	At    time.Time // of the first one
+	Paths []string  // files and folders, sorted
+	All   bool      // others may have changed too
+}
+
+// Changes names what changes in some folders, so that the cost of a save does not depend on their size.
+type Changes struct {
+	wake chan struct{}
+
+	mu      sync.Mutex
+	sys     system // nil if there is none
+	paths   map[string]bool
+	first   time.Time
+	all     bool
+	polling time.Duration // the time between bursts with All; 0 if the system reports every change
+}
+
+// NewChanges returns Changes that watch nothing yet.
+func NewChanges() *Changes { return &Changes{wake: make(chan struct{}, 1), paths: map[string]bool{}} }
+
+// Watch adds folders without their subfolders. The most important ones come first, because systems have limits. It
+// returns why not all changes are reported; "" if they are. Then a burst with All comes after each interval.
+func (c *Changes) Watch(folders []string, interval time.Duration) (why string) {
+	c.mu.Lock()
+	var err error
+	if c.sys == nil {
+		c.sys, err = openSystem(c.note)
+	}
+	sys := c.sys
+	c.mu.Unlock()
+	if err != nil {
+		why, folders = reason(err), nil
+	}
+	for _, dir := range folders {
+		if err := sys.add(dir); err != nil && !os.IsNotExist(err) && !os.IsPermission(err) && why == "" {
+			why = reason(err)
+		}
+	}
+	if why == "" && len(folders) > 0 && remote(folders[0]) {
+		why = silentFileSystem
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.polling = 0; why != "" {
+		c.polling = interval
+	}
+	c.signal()
+	return why
+}
+
+func (c *Changes) signal() {
+	select {
+	case c.wake <- struct{}{}:
+	default: // one is pending
+	}
+}
+
+// note takes an event. The system itself is left with the errors.
+func (c *Changes) note(e fsnotify.Event) Kind {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.first.IsZero() {
+		c.first = time.Now()
+	}
+	if c.all = c.all || len(c.paths) >= mostPaths; !c.all {
+		c.paths[e.Name] = true
+	}
+	c.signal()
+	return Nothing
+}
+
+// Next waits for a burst; false if ctx has ended. One goroutine calls it.
+func (c *Changes) Next(ctx context.Context) (Burst, bool) {
+	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, looked: time.Now()}
+	for k := Nothing; ; {
+		c.mu.Lock()
+		sys, pending := c.sys, len(c.paths) > 0 || c.all
+		pace.Poll = c.polling
+		pace.Polling(c.polling > 0)
+		pace.Saved(c.isOneSave())
+		c.mu.Unlock()
+		if !pending {
+			k = Nothing
+		}
+		look, wait := pace.Step(time.Now(), k)
+		if look {
+			return c.take(!pending), true
+		}
+		var timer <-chan time.Time
+		if wait > 0 {
+			timer = time.After(wait)
+		}
+		var failed <-chan struct{}
+		if sys != nil {
+			failed = sys.happened()
+		}
+		select {
+		case <-ctx.Done():
+			return Burst{}, false
+		case <-timer:
+			k = Nothing
+		case <-c.wake:
+			k = Touched
+		case <-failed: // events were lost
+			if _, _, lost := sys.take(); lost {
+				c.Close() // the next Watch opens another one
+			}
+			return c.take(true), true
+		}
+	}
+}
+
+// isOneSave reports whether the paths look like the whole save of a file: editors first empty or remove it.
+func (c *Changes) isOneSave() bool {
+	if len(c.paths) > fewPaths {
+		return false
+	}
+	written := 0
+	for path := range c.paths { // the order does not matter
+		if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 && !hidden(info.Name()) {
+			written++
+		}
+	}
+	return written == 1
+}
+
+func (c *Changes) take(all bool) Burst {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	b := Burst{At: c.first, Paths: slices.Sorted(maps.Keys(c.paths)), All: all || c.all}
+	if b.At.IsZero() {
+		b.At = time.Now()
+	}
+	c.paths, c.first, c.all = map[string]bool{}, time.Time{}, false
+	return b
+}
+
+// Close ends the watch.
+func (c *Changes) Close() {
+	c.mu.Lock()
+	sys := c.sys
+	c.sys = nil
+	c.mu.Unlock()
+	if sys != nil {
+		sys.close()
+	}
+}

@@ -1,0 +1,46 @@
+package watch
+
+import (
+	"errors"
+	"os"
+	"runtime"
+)
+
+// mostDescriptors is how many files one watch may keep open. On macOS and BSD, fsnotify opens each file of a watched
+// folder ("kqueue" in its README), and a process of macOS may have as few as 10,240 (OPEN_MAX in setrlimit(2)). The
+// workbench has several watches, and needs the rest for its files and connections.
+const mostDescriptors = 3000
+
+var errDescriptors = errors.New("this system needs an open file for each watched file, and there are too many")
+
+// descriptors counts the files that the watches of folders keep open. The nil value has no limit.
+type descriptors struct {
+	left    int
+	folders map[string]int
+}
+
+func newDescriptors() *descriptors {
+	if runtime.GOOS == "linux" || runtime.GOOS == "windows" {
+		return nil
+	}
+	return &descriptors{left: mostDescriptors, folders: map[string]int{}}
+}
+
+// reserve counts a folder as it is now. After an error it no longer counts, and must not be watched.
+func (d *descriptors) reserve(dir string) error {
+	if d == nil {
+		return nil
+	}
+	d.left += d.folders[dir]
+	delete(d.folders, dir)
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	if len(entries) >= d.left {
+		return errDescriptors
+	}
+	d.folders[dir] = len(entries) + 1
+	d.left -= len(entries) + 1
+	return nil
+}
