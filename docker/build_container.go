@@ -43,18 +43,20 @@ func (e *Engine) openBuildContainer(ctx context.Context, name, image string) (*b
 	for _, dir := range busy {
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Target: dir}) // the engine copies the files of the image into it
 	}
-	return e.openContainer(ctx, name, image, mounts)
+	return e.openContainer(ctx, name, image, mounts, "host")
 }
 
 // openContainer starts a container that ends with this process. Without a name, the engine chooses one.
-func (e *Engine) openContainer(ctx context.Context, name, image string, mounts []mount.Mount) (*buildContainer, error) {
+func (e *Engine) openContainer(
+	ctx context.Context, name, image string, mounts []mount.Mount, network container.NetworkMode,
+) (*buildContainer, error) {
 	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
 		Name: name,
 		Config: &container.Config{
 			Image: image, Hostname: "localhost", User: "root", Entrypoint: []string{"cat"}, OpenStdin: true, StdinOnce: true, AttachStdin: true,
 			Labels: map[string]string{LabelRole: "workshop"},
 		},
-		HostConfig: &container.HostConfig{NetworkMode: "host", AutoRemove: true, Mounts: mounts},
+		HostConfig: &container.HostConfig{NetworkMode: network, AutoRemove: true, Mounts: mounts},
 	})
 	if conflicts(err) {
 		return nil, errBusy

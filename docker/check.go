@@ -36,7 +36,7 @@ func checked(fill func(to io.Writer) error) func(to io.Writer) error {
 // Earlier releases kept such images.
 func (e *Engine) Check(ctx context.Context, tag string) error {
 	var missing strings.Builder
-	c, err := e.openContainer(ctx, "", tag, nil)
+	c, err := e.openContainer(ctx, "", tag, nil, "host")
 	if err == nil {
 		script := "for p in " + strings.Join(hostimage.Essential, " ") + "; do command -v $p >/dev/null || echo $p; done"
 		err = errors.Join(c.run(ctx, nil, script, &missing), c.close(ctx))

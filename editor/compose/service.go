@@ -24,6 +24,7 @@ import (
 func (c *conversion) convert(s *service) {
 	c.note(s.Name, Kept, "service", "component %s on %s", s.component, s.machine)
 	c.convertImage(s)
+	c.convertWatch(s)
 	s.set(image.KeyEntrypoint, command(s.Entrypoint))
 	s.set(image.KeyCommand, command(s.Command))
 	s.set(image.KeyWorkdir, s.WorkingDir)

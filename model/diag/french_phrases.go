@@ -24,6 +24,8 @@ var frenchPhrases = map[string]string{
 	"the key %s is missing":                       "la clé %s manque",
 	"%s is no other component with an image":      "%s n'est pas un autre composant avec une image",
 
+	"write sync, sync+restart or sync+exec with PATH:TARGET, or restart, rebuild or ignore with PATH": "écrivez sync, " +
+		"sync+restart ou sync+exec avec CHEMIN:CIBLE, ou restart, rebuild ou ignore avec CHEMIN",
 	"write PORT:HOST:PORT, such as 5432:db:5432": "écrivez PORT:HÔTE:PORT, comme 5432:db:5432",
 	"write a port, which a path may follow, such as 8000 or 8000/health": "écrivez un port, " +
 		"suivi ou non d'un chemin, comme 8000 ou 8000/health",

@@ -41,6 +41,7 @@ func Keys() []properties.Key {
 		key(KeyLocalhost, each(forward)),
 		key(KeyPorts, each(port)), key(KeyVolumes, each(volume)), key(KeyHostname, word), key(KeyAliases, each(word)),
 		key(KeyLabel, nil), key(KeyOption, nil),
+		key(KeyWatch, watch), key(KeyWatchInclude, nil), key(KeyWatchIgnore, nil), key(KeyWatchExec, words),
 	}
 }
 
@@ -145,6 +146,13 @@ func web(value string) (string, *properties.Invalid) {
 func forward(value string) (string, *properties.Invalid) {
 	if _, _, err := ParseForward(value); err != nil {
 		return invalid(diag.Say("write PORT:HOST:PORT, such as 5432:db:5432"))
+	}
+	return value, nil
+}
+
+func watch(value string) (string, *properties.Invalid) {
+	if _, err := ParseWatch(value); err != nil {
+		return invalid(diag.Say("write sync, sync+restart or sync+exec with PATH:TARGET, or restart, rebuild or ignore with PATH"))
 	}
 	return value, nil
 }

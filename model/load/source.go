@@ -194,5 +194,11 @@ func MayHaveGitSources(fsys fs.FS) bool {
 	return list != nil
 }
 
+// MayShareFolder is MayHaveGitSources for Result.SharesFolder.
+func MayShareFolder(fsys fs.FS) bool {
+	list, contexts := openFolder(fsys).gitSources()
+	return list != nil || contexts != nil
+}
+
 // BaseOf returns Result.Base for a file system.
 func BaseOf(fsys fs.FS) string { return openFolder(fsys).base }

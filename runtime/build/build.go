@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/build/mirrors"
+	"github.com/roboconf/workbench/runtime/build/route"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
@@ -53,6 +54,8 @@ type Request struct {
 	Allow func([]trust.Use) error
 	// Progress gets short lines, from any goroutine.
 	Progress func(i18n.Text)
+	// Observer may be nil.
+	Observer Observer
 }
 
 // ErrInterrupted is the error of a build whose context has ended.
@@ -68,6 +71,11 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		if err := q.Allow(uses); err != nil {
 			return template.Lock{}, err
 		}
+	}
+	var routes []*route.Route
+	if q.Observer != nil {
+		q.Observer.Building(p.routes())
+		defer func() { q.Observer.Built(routes) }()
 	}
 	if err := p.getImages(ctx, e); ctx.Err() != nil {
 		return template.Lock{}, ErrInterrupted
@@ -85,6 +93,9 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		p.noteIgnoredFiles(ctx)
 	}
 	lock.Notes = slices.Compact(slices.Sorted(slices.Values(p.notes)))
+	if q.Observer != nil && p.err() == nil {
+		routes = p.routes()
+	}
 	return lock, p.err()
 }
 
@@ -147,6 +158,7 @@ func load(q Request) (*project, error) {
 	for _, name := range used {
 		p.components[name].readProgram()
 		p.components[name].readContainer()
+		p.components[name].readRules()
 	}
 	return p, p.err()
 }

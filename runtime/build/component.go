@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/build/route"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
@@ -34,6 +35,10 @@ type component struct {
 	folders             []string          // of its anonymous volumes
 	named               []string          // the folders of its named volumes
 	covered             []string          // the folders with any mount
+
+	binds  []image.Volume // its mounts of this host, with absolute paths
+	rules  []route.Rule
+	inputs []string // the files of variables and the like that it reads, or would if they existed
 
 	reads, buildReads []string          // see model.DockerReads
 	outside           map[string]string // the values that it got from outside of the recipe, by name

@@ -98,6 +98,7 @@ func (c *component) readVolumes() {
 			if v.Source = c.absolute(v.Source); strings.Contains(v.Source, ":") {
 				c.fail(image.KeyVolumes, "the path %s has a colon, so it cannot be mounted", v.Source)
 			}
+			c.binds = append(c.binds, v)
 		}
 		var options []string
 		if v.ReadOnly {

@@ -65,17 +65,7 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		return "", i18n.Errorf("copy the files of the project: %w", err)
 	}
 	defer s.Close()
-	var without []string
-	for _, dir := range append([]string{realPath(j.project.Cache)}, j.Hidden...) {
-		if rest, err := filepath.Rel(j.Context, dir); err == nil && rest != "." && filepath.IsLocal(rest) {
-			without = append(without, filepath.ToSlash(rest))
-		}
-	}
-	query := gitfiles.Query{Dir: j.Context, Without: without}
-	if j.project.Source != j.Context {
-		query.Also = j.project.Source
-	}
-	files, err := query.Files(ctx)
+	files, err := j.project.gitQuery(j.Build).Files(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -106,6 +96,21 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 		j.progress(i18n.FromError(err)) // the image is good, and the next build tries again
 	}
 	return id, nil
+}
+
+// gitQuery selects the files of a build that git sees.
+func (p *project) gitQuery(b docker.Build) gitfiles.Query {
+	var without []string
+	for _, dir := range append([]string{realPath(p.Cache)}, b.Hidden...) {
+		if rest, err := filepath.Rel(b.Context, dir); err == nil && rest != "." && filepath.IsLocal(rest) {
+			without = append(without, filepath.ToSlash(rest))
+		}
+	}
+	query := gitfiles.Query{Dir: b.Context, Without: without}
+	if p.Source != b.Context {
+		query.Also = p.Source
+	}
+	return query
 }
 
 // inputs returns a hash of all that the image depends on, except the files of the context. It is "" if only the builder

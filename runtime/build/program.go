@@ -176,6 +176,7 @@ func (c *component) file(name string) program.File {
 	} else if file, is := strings.CutPrefix(source, image.FromFile); is {
 		var err error
 		file, c.private = c.path(file, &c.reads), true
+		c.inputs = append(c.inputs, file)
 		if f.Content, err = readFile(file); errors.Is(err, fs.ErrNotExist) {
 			c.fail(key, "%s", c.missing(file))
 		} else if err != nil {

@@ -82,6 +82,7 @@ func (c *component) ownVariables() map[string]string {
 	c.variables = map[string]string{}
 	for _, item := range slices.Backward(c.list(image.KeyVariableFiles)) {
 		file := c.path(item, &c.reads)
+		c.inputs = append(c.inputs, file)
 		text, err := readText(file)
 		var values map[string]string
 		if err == nil {
@@ -163,6 +164,7 @@ func (c *component) readEnvFile(item string, own map[string]string) {
 	item, raw := strings.CutPrefix(item, image.Raw)
 	var reads []string
 	file := c.path(item, &reads)
+	c.inputs = append(c.inputs, file)
 	text, err := readText(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		if !optional {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 )
 
@@ -30,10 +31,33 @@ func ScopeOf(ctx context.Context, app string) (*Scope, bool) {
 		return nil, false
 	}
 	loaded := load.Dir(fsys, load.Options{}, nil)
-	scope := &Scope{model: trust.Folder(filepath.Join(app, loaded.Base)), stored: loaded.Stored()}
-	if len(loaded.Images) > 0 { // any file may be in the context of a build
+	scope := scopeOf(ctx, app, loaded)
+	if len(loaded.Images) > 0 { // an editor shows the files in the context of a build
 		scope.stored = func(string, bool) bool { return true }
 	}
+	return scope, scope.views != nil
+}
+
+// ScopeWithoutImages is ScopeOf without the files that only images get.
+func ScopeWithoutImages(ctx context.Context, app string) (*Scope, bool) {
+	if filepath.Base(app) == image.ModelFolder {
+		return ScopeOf(ctx, app)
+	}
+	fsys := os.DirFS(app)
+	if !load.MayShareFolder(fsys) {
+		return nil, false
+	}
+	return scopeOf(ctx, app, load.Dir(fsys, load.Options{}, nil)), true
+}
+
+// OnlyOfImages reports whether a file in the folder of an application reaches it only by a build.
+func OnlyOfImages(app string, loaded *load.Result, name string) bool {
+	return len(loaded.Images) > 0 && filepath.Clean(loaded.Base) == "." && filepath.Base(app) != image.ModelFolder &&
+		!loaded.Stored()(name, false)
+}
+
+func scopeOf(ctx context.Context, app string, loaded *load.Result) *Scope {
+	scope := &Scope{model: trust.Folder(filepath.Join(app, loaded.Base)), stored: loaded.Stored()}
 	for _, name := range loaded.GitSources() {
 		s := open(app, loaded, name)
 		v, err := s.query().View(ctx)
@@ -42,7 +66,7 @@ func ScopeOf(ctx context.Context, app string) (*Scope, bool) {
 		}
 		scope.views = append(scope.views, view{v, s.dir})
 	}
-	return scope, scope.views != nil
+	return scope
 }
 
 // Folders returns the folders of the sources.

@@ -1,0 +1,181 @@
+// Package route decides what a saved file means for a component that runs in a lab.
+package route
+
+import (
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/moby/patternmatcher"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// Route has the ways in which the files of this host reach a component. Its paths are absolute.
+type Route struct {
+	Component string
+	// Files need a new plan when they change, such as the Dockerfile or .env.
+	Files []string
+	// Sources are the folders with all other files.
+	Sources []Source
+	Context string           // of its build; "" for none
+	Flow    *dockerfile.Flow // nil if each file of Context needs a build
+	Mounts  []Mount
+	Rules   []Rule
+	// Shared are the folders in which any component of the application can write.
+	Shared []string
+	// Image and Reloads are known after a build.
+	Image   string
+	Reloads Reloads
+}
+
+// Source is a folder with the files that count in it.
+type Source struct {
+	Dir string
+	// Git means that these are the files that git sees, with Also as in gitfiles.Query.
+	Git  bool
+	Also string
+	// Dockerfile is the one whose ignore file applies otherwise; "" for none.
+	Dockerfile string
+	Without    []string // relative, with slashes
+}
+
+// Mount is a folder of this host in a container.
+type Mount struct {
+	Dir, Target string
+	Copied      bool // the engine does not see it, so the image has a copy
+}
+
+// Rule is a key watch.NAME with those that go with it.
+type Rule struct {
+	image.Watch
+	Include, Ignore *patternmatcher.PatternMatcher // nil for none
+	Exec            []string
+}
+
+// Effect is what a save needs. The zero value is nothing.
+type Effect struct {
+	Rebuild  bool // then the rest is empty
+	Places   []dockerfile.Place
+	Mounted  bool               // the container has the file already
+	Compiled []dockerfile.Place // see dockerfile.Fate
+	Restart  bool               // of a program that is no job
+	Migrate  bool               // a job runs again
+	Exec     []string           // runs in the container after the copy
+}
+
+// None reports whether nothing is needed.
+func (e Effect) None() bool {
+	return !e.Rebuild && !e.Restart && !e.Mounted && len(e.Places)+len(e.Compiled) == 0
+}
+
+var (
+	code = regexp.MustCompile(`\.(py|[cm]?[jt]sx?|go|java|kt|rb|php|rs|cs|exs?|sh|vue|svelte|html?|s?css|` +
+		`ejs|pug|jade|hbs|handlebars|erb|j2|jinja2?|twig|tmpl|toml|ya?ml|ini|sql)$`)
+	// aboutProject matches files that programs hardly read.
+	aboutProject = regexp.MustCompile(`^((README|LICEN[CS]E|CHANGELOG|CONTRIBUTING)(\.\w+)?|\.git\w+|` +
+		`\.(github|vscode|idea)/.*)$`)
+	migration = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
+)
+
+// Inside returns the path of a file from a folder, with slashes.
+func Inside(dir, file string) (name string, is bool) {
+	name, err := filepath.Rel(dir, file)
+	return filepath.ToSlash(name), dir != "" && err == nil && filepath.IsLocal(name)
+}
+
+// Of returns the effect of a file of the Sources, or of one of Files. Rules count first, then mounts, then the build.
+func (r *Route) Of(file string) Effect {
+	built := r.byBuild(file)
+	e, ruled := r.byRules(file, built)
+	if !ruled {
+		e = r.byMounts(file, built)
+	}
+	if e.Rebuild || slices.Contains(r.Files, file) {
+		return Effect{Rebuild: true}
+	}
+	return e
+}
+
+func (r *Route) byMounts(file string, e Effect) Effect {
+	if e.Rebuild && dockerfile.IsManifest(filepath.ToSlash(file)) {
+		return e
+	}
+	isShared := slices.ContainsFunc(r.Shared, func(dir string) bool { _, is := Inside(dir, file); return is })
+	if isShared && !code.MatchString(file) {
+		return Effect{} // a program may have written it, and would write it again after a restart
+	}
+	for _, m := range r.Mounts {
+		name, is := Inside(m.Dir, file)
+		if !is || (e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing {
+			continue
+		}
+		place := dockerfile.Place{Path: path.Join(m.Target, name)}
+		e = Effect{
+			Places:  slices.DeleteFunc(e.Places, func(p dockerfile.Place) bool { return p.Path == place.Path }),
+			Mounted: !m.Copied, Migrate: migration.MatchString(place.Path),
+			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name),
+		}
+		if m.Copied {
+			e.Places = append(e.Places, place)
+		}
+	}
+	return e
+}
+
+func (r *Route) byBuild(file string) Effect {
+	name, is := Inside(r.Context, file)
+	if !is {
+		return Effect{}
+	}
+	fate := dockerfile.Fate{Read: true}
+	if r.Flow != nil {
+		fate = r.Flow.Of(name)
+	}
+	switch {
+	case aboutProject.MatchString(name):
+		return Effect{Places: fate.Places}
+	case fate.Read:
+		return Effect{Rebuild: true, Places: fate.Places}
+	}
+	return Effect{
+		Places: fate.Places, Compiled: fate.Compiled, Migrate: migration.MatchString(name),
+		Restart: len(fate.Places) > 0 && !r.Reloads.covers(name),
+	}
+}
+
+// byRules applies all rules that match, as Compose does. A file that a rule ignores and no other takes has no effect.
+func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
+	for _, rule := range r.Rules {
+		name, is := Inside(rule.Path, file)
+		if !is || rule.Include != nil && !matches(rule.Include, name) {
+			continue
+		}
+		if has = true; rule.Ignore != nil && matches(rule.Ignore, name) {
+			continue
+		}
+		if rule.Target != "" {
+			place := dockerfile.Place{Path: path.Join(rule.Target, name)}
+			if at := slices.IndexFunc(built.Places, func(p dockerfile.Place) bool { return p.Path == place.Path }); at >= 0 {
+				place = built.Places[at] // with its owner
+			}
+			e.Places = append(e.Places, place)
+		}
+		switch rule.Action {
+		case image.WatchRebuild:
+			e.Rebuild = true
+		case image.WatchRestart, image.WatchSyncRestart:
+			e.Restart, e.Migrate = true, true
+		case image.WatchSyncExec:
+			e.Exec = rule.Exec
+		}
+	}
+	return e, has
+}
+
+func matches(m *patternmatcher.PatternMatcher, name string) bool {
+	is, _ := m.MatchesOrParentMatches(name) // its patterns were checked
+	return is
+}

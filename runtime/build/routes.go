@@ -1,0 +1,197 @@
+package build
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/moby/patternmatcher"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/build/route"
+)
+
+// Observer learns how files reach the components.
+type Observer interface {
+	// Building is called before a builder reads any file.
+	Building([]*route.Route)
+	// Built is called when all images exist, and with nil after a failure.
+	Built([]*route.Route)
+}
+
+// Routes returns what Observer.Building would get. It builds nothing, and leaves mistakes to a build.
+func Routes(q Request) []*route.Route {
+	if p, _ := load(q); p != nil {
+		return p.routes()
+	}
+	return []*route.Route{{Files: []string{filepath.Join(realPath(q.Project), dotenvFile)}}}
+}
+
+func (p *project) routes() (list []*route.Route) {
+	var shared []string
+	for _, c := range p.sorted() {
+		for _, v := range c.binds {
+			if !v.ReadOnly {
+				shared = append(shared, realPath(v.Source))
+			}
+		}
+	}
+	for _, c := range p.sorted() {
+		r := &route.Route{Component: c.name, Image: c.config.ID, Shared: shared}
+		r.Files = append(slices.Clone(c.inputs), filepath.Join(p.Project, dotenvFile))
+		if c.build == nil && len(c.needs) > 0 { // it has the image of another component
+			c.needs[0].routeBuild(r)
+		}
+		c.routeBuild(r)
+		c.routeProgram(r)
+		list = append(list, r)
+	}
+	return list
+}
+
+// routeBuild adds the files of the build.
+func (c *component) routeBuild(r *route.Route) {
+	b := c.build
+	if b == nil || !filepath.IsAbs(b.Context) {
+		return
+	}
+	query := c.gitQuery(*b)
+	source := route.Source{Dir: b.Context, Git: c.options.git, Also: query.Also, Without: query.Without}
+	if !source.Git {
+		source.Dockerfile = b.Dockerfile
+		r.Files = append(r.Files, b.Dockerfile+dockerfile.IgnoreSuffix, filepath.Join(b.Context, dockerfile.IgnoreSuffix))
+	}
+	r.Context, r.Sources = b.Context, append(r.Sources, source)
+	for _, name := range c.names(image.KeyBuildContext) {
+		if dir := realPath(b.Contexts[name]); filepath.IsAbs(dir) {
+			r.Rules = append(r.Rules, route.Rule{Watch: image.Watch{Action: image.WatchRebuild, Path: dir}})
+			r.Sources = append(r.Sources, route.Source{Dir: dir})
+		}
+	}
+	text, err := os.ReadFile(b.Dockerfile)
+	if err != nil {
+		return
+	}
+	if c.Source == c.Project || !isBelow(c.Source, b.Dockerfile) { // otherwise it is watched with the model
+		r.Files = append(r.Files, b.Dockerfile)
+	}
+	isBase := func(other *component) bool { return other.build != nil && slices.Contains(other.needs, c) }
+	if slices.ContainsFunc(c.sorted(), isBase) {
+		return // another build may do anything with the files
+	}
+	r.Flow = dockerfile.NewFlow(string(text), dockerfile.Settings{
+		Target: b.Target, Args: b.Args, Dir: c.imageDir(),
+		Exists: func(name string) bool {
+			info, err := os.Lstat(filepath.Join(b.Context, name))
+			return err == nil && !info.IsDir()
+		},
+	})
+}
+
+// imageDir returns the folder of the image; "" before its build.
+func (c *component) imageDir() string {
+	if c.config.ID == "" {
+		return ""
+	}
+	return path.Join("/", c.config.Dir)
+}
+
+// routeProgram adds the rules, and the mounts that may have the program's code: not those of a database.
+func (c *component) routeProgram(r *route.Route) {
+	dir, code := cmp.Or(c.program.Dir, c.config.Dir, "/"), r.Context
+	watch := func(source route.Source) {
+		if info, err := os.Stat(source.Dir); err != nil || !info.IsDir() {
+			source = route.Source{Dir: source.Dir}
+		}
+		if name, is := route.Inside(source.Dir, c.Source); is && name != "." {
+			source.Without = []string{name}
+		}
+		r.Sources = append(r.Sources, source)
+	}
+	for _, v := range c.binds {
+		m := route.Mount{Dir: realPath(v.Source), Target: v.Target}
+		_, hasDir := route.Inside(m.Target, dir)
+		named := strings.Contains(strings.Join(slices.Concat(c.entrypoint, c.command), " "), m.Target)
+		if info, err := os.Stat(m.Dir); err != nil || !info.IsDir() || !isBelow(c.tree, m.Dir) ||
+			r.Context == "" && !hasDir && !named {
+			continue
+		}
+		if r.Mounts = append(r.Mounts, m); m.Target == dir {
+			code = m.Dir
+		}
+		watch(route.Source{Dir: m.Dir, Git: true})
+	}
+	for _, rule := range c.rules {
+		if rule.Target != "" && !path.IsAbs(rule.Target) {
+			rule.Target = path.Join(dir, rule.Target)
+		}
+		r.Rules = append(r.Rules, rule)
+		if _, inContext := route.Inside(r.Context, rule.Path); !inContext && rule.Action != image.WatchNothing {
+			watch(route.Source{Dir: rule.Path})
+		}
+	}
+	var manifest struct{ Scripts map[string]string }
+	text, _ := readFile(filepath.Join(cmp.Or(code, c.Project), "package.json"))
+	_ = json.Unmarshal(text, &manifest) // without its scripts, the program is restarted
+	env := append([]string{"FLASK_DEBUG=" + c.env["FLASK_DEBUG"]}, c.config.Env...)
+	r.Reloads = route.ReloadsOf(c.args(), env, manifest.Scripts)
+}
+
+// readRules reads the keys watch.NAME.
+func (c *component) readRules() {
+	patterns := func(key string) *patternmatcher.PatternMatcher {
+		if !c.has(key) {
+			return nil
+		}
+		m, err := patternmatcher.New(c.list(key))
+		if err != nil {
+			c.fail(key, "%w", err)
+		}
+		return m
+	}
+	for _, name := range c.names(image.KeyWatch) {
+		text := c.value(image.KeyWatch + name)
+		w, err := image.ParseWatch(text)
+		if err != nil {
+			c.fail(image.KeyWatch+name, "%q %w", text, err)
+			continue
+		}
+		w.Path = realPath(c.path(w.Path, &c.reads))
+		rule := route.Rule{
+			Watch: w, Include: patterns(image.KeyWatchInclude + name), Ignore: patterns(image.KeyWatchIgnore + name),
+			Exec: c.words(image.KeyWatchExec + name),
+		}
+		if w.Action == image.WatchSyncExec && len(rule.Exec) == 0 {
+			c.fail(image.KeyWatch+name, "%s needs its command in %s", w.Action, image.KeyWatchExec+name)
+		}
+		c.rules = append(c.rules, rule)
+	}
+}
+
+// Stage builds an earlier stage of the Dockerfile of a component, and returns the id of its image. Only the last one
+// stays.
+func Stage(ctx context.Context, e Engine, q Request, component, stage string) (string, error) {
+	p, err := load(q)
+	if err != nil {
+		return "", err
+	}
+	c := p.components[component]
+	if c == nil || c.build == nil || len(c.buildReads)+len(c.needs) > 0 {
+		return "", i18n.Errorf("%s cannot be built by itself", component)
+	}
+	p.Environment = "compiler of the lab" // for its tags; no environment has such a name
+	j := &job{Build: *c.build, options: c.options, project: p, engine: e, label: component, progress: q.Progress}
+	j.Target, j.tags = stage, func(id string) []string { return []string{c.tagFor(id)} }
+	id, err := j.run(ctx)
+	if err == nil {
+		_ = e.KeepTags(ctx, c.tagPrefix(), 1) // the next build tries again
+	}
+	return id, err
+}
