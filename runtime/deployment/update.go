@@ -109,7 +109,7 @@ func (s *Running) startRelease(ctx context.Context, w release.Wanted, agree func
 	if err := s.upgradeAgents(ctx, c); err != nil {
 		return 0, err
 	}
-	w.OrBack = w.OrBack || !w.Back && s.returnsUnasked(c)
+	w.OrBack = w.OrBack || !w.Back && !w.Live && s.returnsUnasked(c) // a developer wants to see the error
 	r, err := s.releases.Add(c.change(api.CallerOf(ctx).Name))
 	if err != nil {
 		return 0, err

@@ -31,6 +31,7 @@ type Build struct {
 	Choices          api.Choices
 	Trust            bool // builds may read outside of the project
 	Progress         func(i18n.Text)
+	Observer         build.Observer // may be nil
 }
 
 // HasImages reports whether an application has something to build or pull. It has not if its files are invalid.
@@ -81,6 +82,7 @@ func (b Build) request(t *template.Template) build.Request {
 	return build.Request{
 		Template: t, Source: source, Project: deployment.ProjectOf(source), Environment: b.Environment,
 		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: b.Progress,
+		Observer: b.Observer,
 	}
 }
 

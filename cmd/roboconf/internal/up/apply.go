@@ -149,6 +149,9 @@ func (u *runner) send(ctx context.Context, p api.Plan) (err error) {
 	q := api.ApplyRequest{PlanQuery: u.planQuery(), Approval: u.approval(p)}
 	q.OrBack, q.Detach = u.orBack && !u.back, true
 	acts := p.Doable > 0 || p.Empty && (preferences.In(u.dir) || len(p.ChangedSettings) > 0) // those are no steps
+	if err := u.buildStep(u.dir, u.out.progress).Restore(ctx, u.c, p); err != nil {
+		return err
+	}
 	if !acts && !p.Settings && !q.OrBack {
 		return nil
 	}
@@ -204,49 +207,6 @@ func (u *runner) offerBack(ctx context.Context) error {
 		return err
 	}
 	return u.reportStarted(ctx)
-}
-
-// reload lets the manager begin to apply changed files, and returns the number of their release. It returns 0 for
-// files that are invalid or equal to those that were applied last.
-func (u *runner) reload(ctx context.Context) (release int) {
-	var p api.Plan
-	var failure i18n.Text = "nothing was changed"
-	err := u.buildStep(u.dir, u.out.progress).RunSaved(ctx)
-	if err == nil {
-		p, err = client.Get(ctx, u.c, api.GetPlan, u.planQuery())
-		failure = "invalid files, nothing was changed"
-	}
-	mended := u.invalid != "" && err == nil
-	switch {
-	case err == nil && (p.Empty || p.Same) && mended:
-		u.out.say("the files are valid again, and equal to those that run")
-	case err == nil && !p.Empty && !p.Same:
-		u.out.plan(p, u.rehearse(ctx, u.c, p))
-		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
-		failure = "nothing was changed"
-		if err = p.Blocked(); err == nil {
-			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
-		}
-		if err == nil {
-			err = u.buildStep(u.dir, u.out.progress).Push(ctx)
-		}
-		if err == nil {
-			failure, q.Shown = "not all changes could be applied", p.Digest
-			err = client.Stream(ctx, u.c, api.PostApply, q, func(part api.ApplyPart) error {
-				release = cmp.Or(part.Release, release)
-				return nil
-			})
-		}
-	}
-	said := u.invalid
-	if u.invalid = ""; errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
-		return u.reload(ctx)
-	} else if err != nil && ctx.Err() == nil {
-		if u.invalid = i18n.Textf("%s: %s", failure, err); u.invalid != said { // one save may cause two looks
-			u.out.say(u.invalid)
-		}
-	}
-	return release
 }
 
 // question returns the question about a plan. For a return, it names the version.

@@ -13,7 +13,10 @@ import (
 )
 
 func (o options) buildStep(dir string, progress func(i18n.Text)) imaging.Build {
-	return imaging.Build{Host: o.host, Dir: dir, Environment: o.environment, Choices: o.choices(), Trust: o.trust, Progress: progress}
+	return imaging.Build{
+		Host: o.host, Dir: dir, Environment: o.environment, Choices: o.choices(), Trust: o.trust, Progress: progress,
+		Observer: o.observer,
+	}
 }
 
 // beginBuild builds while the manager of a lab starts. An environment changes only after its build. end cancels it.

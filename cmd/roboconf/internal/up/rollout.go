@@ -92,7 +92,7 @@ func (u *runner) sayDetached(ctx context.Context, err error) {
 }
 
 // report prints the rollout of a release and its result in the background, until stop is called.
-func (u *runner) report(ctx context.Context, release int) (stop func()) {
+func (u *runner) report(ctx context.Context, release int, save present.Save) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
@@ -103,10 +103,13 @@ func (u *runner) report(ctx context.Context, release int) (stop func()) {
 		}
 		u.returned = returned
 		if err == nil || returned != "" && errors.Is(err, api.ErrStuck) {
-			_ = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
+			err = u.reportStarted(ctx) // it prints the result; stay notices the end of the manager
 		}
 		if returned != "" {
 			u.out.say(returned)
+		}
+		if u.sayReleased(ctx, save, err == nil && returned == ""); u.watch && !save.Rebuild && ctx.Err() == nil {
+			u.out.say("watching for changes")
 		}
 	})
 	return func() { cancel(); work.Wait() }

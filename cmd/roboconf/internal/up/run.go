@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -46,6 +47,8 @@ type runner struct {
 	invalid   i18n.Text   // what was said last about saved files that could not be applied
 	existed   bool        // it was deployed before this command
 	unapplied []i18n.Text // the changes of the files that the plan refuses
+
+	rebuilds chan present.Save // of the project; nil without live reload
 
 	started *api.Status // of an environment in which everything has started; its address is printed last
 
@@ -228,7 +231,7 @@ func (u *runner) work(ctx context.Context) error {
 	if u.watch { // before the files are read: applying them may take long
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
-		looks = watch.StartScoped(watching, u.dir, sources.ScopeOf)
+		looks = watch.StartScoped(watching, u.dir, sources.ScopeWithoutImages)
 		<-looks // the watch is active
 	}
 	if !u.done {
@@ -337,9 +340,11 @@ func (u *runner) reportStarted(ctx context.Context) error {
 // stay waits for Ctrl-C, or for the end of the manager. It applies the files at each look.
 func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
 	u.trust = false // --trust is only valid for the first plan
-	stop := u.report(ctx, u.begun)
+	stop := u.report(ctx, u.begun, present.Save{})
 	defer func() { stop() }()
 	for {
+		var save present.Save
+		var release int
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -353,10 +358,14 @@ func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
 				looks = nil
 				continue
 			}
-			if release := u.reload(ctx); release != 0 {
-				stop()
-				u.begun, stop = release, u.report(ctx, release)
-			}
+			save = present.Save{At: time.Now(), Rebuild: true}
+			release = u.reload(ctx)
+		case save = <-u.rebuilds:
+			release = u.rebuild(ctx, save)
+		}
+		if release != 0 {
+			stop()
+			u.begun, stop = release, u.report(ctx, release, save)
 		}
 	}
 }

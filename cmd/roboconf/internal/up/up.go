@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
@@ -49,6 +50,7 @@ type options struct {
 	watch, restart, keep, verbose, trust   bool
 	logs, attached                         bool
 	beat, grace                            time.Duration
+	observer                               build.Observer // of its builds; nil without live reload
 }
 
 const restartHelp = "upgrade all outdated instances in place, one after another, also without a rollout file"
@@ -70,8 +72,10 @@ func Command(s cli.Streams, h *reach.Host) *cobra.Command {
 			"The manager of the deployment runs in the background, so nothing changes when the terminal is closed. It ends with the deployment.\n" +
 			"roboconf status, logs and down work from other terminals, and after a crash.\n" +
 			"\n" +
-			"With --watch, each saved file of the model is applied, and the instances that it changes are upgraded (live\n" +
-			"reload). With --restart=false, only services are, and all components if there is a rollout file.\n" +
+			"With --watch, a saved file of the project is copied into its containers, and their programs restart; a changed\n" +
+			"manifest or Dockerfile is built. A saved file of the model is applied, and the instances that it changes are\n" +
+			"upgraded (live reload). With --restart=false, only the model is watched, and only services are upgraded, or all\n" +
+			"components if there is a rollout file.\n" +
 			"\n" +
 			"With --plan, the command only shows the plan and its digest. --apply DIGEST then applies exactly this plan: if the files or the\n" +
 			"deployment changed since, it refuses.\n" +
@@ -224,6 +228,9 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 
 // buildAndRun gets the images of the files, which may be nil, then applies them or plays the scenario.
 func (u *runner) buildAndRun(ctx context.Context, files *template.Template, local *server.Gateway) error {
+	if u.watch && u.restart {
+		defer u.watchProject(ctx)()
+	}
 	end, err := u.beginBuild(ctx, files)
 	defer end()
 	switch {

@@ -1,0 +1,167 @@
+package imaging
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/api/feed"
+	"github.com/roboconf/workbench/runtime/build"
+	"github.com/roboconf/workbench/runtime/build/mirrors"
+	"github.com/roboconf/workbench/runtime/build/route"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// Watch brings saves into the lab of a client. The session must be the Observer of its builds.
+func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.Save)) *saves.Session {
+	var routes []*route.Route
+	if build.MayHaveImages(b.Dir) {
+		if t, _ := template.Read(b.Dir); HasImages(t) { // the plan reports invalid files
+			routes = build.Routes(b.request(t))
+		}
+	}
+	b.Progress = func(i18n.Text) {}
+	return saves.Start(ctx, b.request(nil).Project, routes, &lab{Build: b, c: c}, report)
+}
+
+// lab is the saves.Lab of a deployment.
+type lab struct {
+	Build
+	c *client.Client
+
+	mu     sync.Mutex
+	engine *docker.Engine // nil until it is needed
+}
+
+var errNoContainers = i18n.Errorf("the machines of this lab run no images")
+
+// connect returns the engine of the application with a name.
+func (l *lab) connect(ctx context.Context, name string) (*docker.Engine, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.engine != nil {
+		return l.engine, nil
+	}
+	root, err := deployment.Root(os.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	from, builds, err := l.engines(ctx, root, name)
+	if err != nil || !builds {
+		return nil, cmp.Or(err, errNoContainers)
+	}
+	l.engine, err = docker.Connect(ctx, from, "")
+	return l.engine, err
+}
+
+func (l *lab) Close() {
+	if l.engine != nil {
+		l.engine.Close()
+	}
+}
+
+func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool, err error) {
+	st, err := l.c.Status(ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	e, err := l.connect(ctx, st.Name)
+	if err != nil {
+		return nil, false, err
+	}
+	running, err := e.RunningMachines(ctx, st.Domain, st.Name)
+	for _, r := range running {
+		m := saves.Machine{Path: r.Path, Container: r.Container, Image: r.Image}
+		for _, i := range st.Instances {
+			if !i.Machine && model.Within(i.Path, r.Path) {
+				found := saves.Instance{Path: i.Path, Component: i.Component, Job: i.Job, Failed: i.Problem != ""}
+				m.Instances = append(m.Instances, found)
+			}
+		}
+		list = append(list, m)
+	}
+	failed := slices.ContainsFunc(st.Instances, func(i api.Instance) bool { return i.Problem != "" })
+	return list, st.Rollout.State == manager.RolloutRunning && !failed, err
+}
+
+func (l *lab) Follow(ctx context.Context, changed func()) {
+	for ctx.Err() == nil { // the manager may be replaced
+		if st, err := l.c.Status(ctx); err == nil && st.Running {
+			changed()
+			_ = l.c.Events(ctx, api.EventQuery{Since: st.Revision}, func(feed.Event) error { changed(); return nil })
+		}
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Second):
+		}
+	}
+}
+
+// Open needs a call of Machines before.
+func (l *lab) Open(ctx context.Context, container string) (saves.Container, error) {
+	conn, err := l.engine.OpenPatch(ctx, container)
+	if err != nil {
+		return nil, err
+	}
+	return conn, nil
+}
+
+func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scratch, error) {
+	t, err := template.Read(l.Dir)
+	root, wrong := deployment.Root(os.Getenv)
+	if err = cmp.Or(err, wrong); err != nil {
+		return nil, err
+	}
+	e, err := l.connect(ctx, t.Name)
+	if err != nil {
+		return nil, err
+	}
+	q := l.request(t)
+	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(deployment.LockPath(root, q.Source, ""))
+	id, err := build.Stage(ctx, &docker.Builder{Engine: e}, q, component, stage)
+	if err != nil {
+		return nil, err
+	}
+	return e.OpenScratch(ctx, id)
+}
+
+// Restore undoes what saves have copied into the containers that a plan for a lab keeps. They would otherwise run other
+// files than their release has.
+func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error {
+	if b.Environment != "" || p.New || !build.MayHaveImages(b.Dir) {
+		return nil
+	}
+	l := &lab{Build: b, c: c}
+	defer l.Close()
+	machines, _, err := l.Machines(ctx)
+	if errors.Is(err, errNoContainers) {
+		return nil
+	}
+	var patched []string
+	for _, m := range machines {
+		is, unknown := l.engine.Patched(ctx, m.Container)
+		replaced := slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == m.Path && s.Destroy })
+		if err = cmp.Or(err, unknown); is && !replaced {
+			patched = append(patched, m.Container)
+		}
+	}
+	if err != nil || patched == nil {
+		return err
+	}
+	b.Progress("undoing what live reload has copied into the containers")
+	return saves.Restore(ctx, l, patched)
+}

@@ -1,0 +1,137 @@
+package saves
+
+import (
+	"archive/tar"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/runtime/patch"
+)
+
+// compiler repeats the last step of a stage in a container that keeps the caches of that step.
+type compiler struct {
+	dockerfile.Compiler
+	cancel context.CancelFunc
+	ready  chan struct{} // closed when scratch and programs are set
+
+	scratch  Scratch      // nil if there is none
+	programs []string     // those of Outputs that are files; nil if the container is of no use
+	has      int          // the last save that it has got; 0 for none
+	results  []patch.File // of that save
+	failure  error
+}
+
+var errNoCompiler = errors.New("the step only works in a build")
+
+// startCompiler runs the step once in the background, which fills the caches and shows that it works there.
+func startCompiler(ctx context.Context, lab Lab, component string, stage dockerfile.Compiler) *compiler {
+	c := &compiler{Compiler: stage, ready: make(chan struct{})}
+	ctx, c.cancel = context.WithCancel(ctx)
+	go func() {
+		defer close(c.ready)
+		scratch, err := lab.OpenStage(ctx, component, stage.Stage)
+		if err != nil {
+			return
+		}
+		c.scratch = scratch
+		// A folder must only have source, which is copied like all other. go build touches an unchanged program too.
+		script := fmt.Sprintf(`tar --help >/dev/null 2>&1 && begun=$(mktemp) && (%s
+) >&2 && for f in %s; do
+if [ -f "$f" ]; then echo "$f"; elif [ -n "$(find "$f" -type f -newer "$begun")" ]; then exit 1; fi
+done`, stage.Command, shellword.Join(slices.Sorted(maps.Keys(stage.Outputs))...))
+		if out, err := scratch.Run(ctx, script, nil); err == nil {
+			c.programs = lines(string(out))
+		}
+	}()
+	return c
+}
+
+func lines(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })
+}
+
+func (c *compiler) close() {
+	c.cancel()
+	if <-c.ready; c.scratch != nil {
+		_ = c.scratch.Close(context.Background()) // the engine removes it when this process ends
+	}
+}
+
+// run returns the programs after the changes up to a save.
+func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch.File, error) {
+	if <-c.ready; len(c.programs) == 0 {
+		return nil, errNoCompiler
+	}
+	input, replaced, err := pack(changes)
+	if len(replaced) == 0 || err != nil {
+		return c.results, cmp.Or(err, c.failure)
+	}
+	script := fmt.Sprintf("rm -rf %s && tar -xmf - -C / && cat >/dev/null && (%s\n) >&2 && tar -chf - %s",
+		shellword.Join(replaced...), c.Command, shellword.Join(c.programs...))
+	if len(script) > longestScript {
+		return nil, errNoCompiler
+	}
+	var out []byte
+	if out, c.failure = c.scratch.Run(ctx, script, input); c.failure == nil {
+		c.results, c.failure = c.unpack(out)
+	}
+	c.has = save
+	return c.results, c.failure
+}
+
+// longestScript is below the limit of an argument (MAX_ARG_STRLEN in execve(2)).
+const longestScript = 120 << 10
+
+// pack returns an archive of the changed files, and their paths with those of the removed ones.
+func pack(changes []change) (archive []byte, paths []string, err error) {
+	var out bytes.Buffer
+	w := tar.NewWriter(&out)
+	// The tar of BusyBox refuses an empty archive.
+	err = w.WriteHeader(&tar.Header{Name: "tmp", Typeflag: tar.TypeDir, Mode: 0o1777})
+	for _, c := range changes {
+		for _, p := range c.Compiled {
+			f := c.as(p)
+			h := &tar.Header{Name: f.Path[1:], Typeflag: tar.TypeSymlink, Mode: int64(f.Mode), Linkname: f.Target}
+			if paths = append(paths, f.Path); f.Kind == patch.Removed || err != nil {
+				continue
+			}
+			if f.Kind == patch.Regular {
+				f.Content, err = os.ReadFile(f.Source)
+				h.Typeflag, h.Size = tar.TypeReg, int64(len(f.Content))
+			}
+			if err = cmp.Or(err, w.WriteHeader(h)); err == nil {
+				_, err = w.Write(f.Content)
+			}
+		}
+	}
+	err = cmp.Or(err, w.Close())
+	return out.Bytes(), paths, err
+}
+
+func (c *compiler) unpack(archive []byte) (files []patch.File, err error) {
+	r := tar.NewReader(bytes.NewReader(archive))
+	for _, name := range c.programs {
+		h, err := r.Next()
+		if err != nil {
+			return nil, err
+		}
+		p := c.Outputs[name]
+		f := patch.File{Path: p.Path, Owner: p.Owner, Mode: cmp.Or(p.Mode, h.FileInfo().Mode().Perm())}
+		f.Content = make([]byte, h.Size)
+		if _, err := io.ReadFull(r, f.Content); err != nil {
+			return nil, err
+		}
+		files = append(files, f)
+	}
+	return files, nil
+}

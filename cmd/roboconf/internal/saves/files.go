@@ -1,0 +1,121 @@
+package saves
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/runtime/build/route"
+)
+
+// files numbers the saves in the sources of some routes. Every change after follow is found, also one that the system
+// does not report, because a folder is read again after its watch has begun.
+type files struct {
+	// watch is watch.Changes.Watch.
+	watch   func(folders []string, interval time.Duration) (why string)
+	trees   map[string]*tree
+	of      map[string][]*tree // by component
+	folders map[string]bool    // those that are watched
+	polling string             // what watch has returned
+	last    int                // the number of the last save
+}
+
+// change is a file that was saved or removed.
+type change struct {
+	route.Effect
+	file    string
+	save    int
+	removed bool // from its source; it may still exist, and be ignored now
+}
+
+// follow sets the routes, and reads their sources. What it knows about a source that stays is kept.
+func (f *files) follow(ctx context.Context, routes []*route.Route) error {
+	before := f.trees
+	f.trees, f.of = map[string]*tree{}, map[string][]*tree{}
+	add := func(component string, s route.Source, single bool) {
+		key := fmt.Sprintf("%#v %v", s, single)
+		if before[key] != nil {
+			f.trees[key] = before[key]
+		} else if f.trees[key] == nil {
+			f.trees[key] = &tree{Source: s, single: single, changed: map[string]int{}}
+		}
+		f.of[component] = append(f.of[component], f.trees[key])
+	}
+	for _, r := range routes {
+		for _, file := range r.Files {
+			add(r.Component, route.Source{Dir: file}, true)
+		}
+		for _, s := range r.Sources {
+			add(r.Component, s, false)
+		}
+	}
+	return f.update(ctx, watch.Burst{All: true})
+}
+
+// update takes a burst as the next save.
+func (f *files) update(ctx context.Context, b watch.Burst) (err error) {
+	f.last++
+	for _, name := range b.Paths { // a folder that was replaced needs a new watch
+		delete(f.folders, name)
+	}
+	for again := true; again && ctx.Err() == nil; b = (watch.Burst{All: true}) {
+		begun, scanned := time.Now(), false
+		err = nil
+		for _, t := range f.trees { // the order does not matter
+			changed, whole, failure := t.update(ctx, b)
+			for _, name := range changed {
+				t.changed[name] = f.last
+			}
+			scanned, err = scanned || whole, errors.Join(err, failure)
+		}
+		again = scanned && f.watchFolders(time.Since(begun))
+	}
+	return err
+}
+
+// Where the system reports no changes, scans take at most a fifth of the time.
+const (
+	leastInterval  = 500 * time.Millisecond
+	intervalFactor = 4
+)
+
+// watchFolders reports whether there are new ones.
+func (f *files) watchFolders(scan time.Duration) (more bool) {
+	var list []string
+	before := f.folders
+	f.folders = map[string]bool{}
+	for _, key := range slices.Sorted(maps.Keys(f.trees)) {
+		for _, dir := range f.trees[key].watched() {
+			if !f.folders[dir] {
+				list, f.folders[dir], more = append(list, dir), true, more || !before[dir]
+			}
+		}
+	}
+	f.polling = f.watch(list, max(leastInterval, intervalFactor*scan))
+	return more
+}
+
+// since returns the changes after a save that have an effect on a component, sorted.
+func (f *files) since(save int, r *route.Route) (list []change) {
+	found := map[string]change{}
+	for _, t := range f.of[r.Component] {
+		for name, at := range t.changed { // sorted below
+			if at > save {
+				_, has := t.files[name]
+				other, twice := found[t.path(name)]
+				found[t.path(name)] = change{save: max(at, other.save), removed: !has && (!twice || other.removed)}
+			}
+		}
+	}
+	for _, file := range slices.Sorted(maps.Keys(found)) {
+		c := found[file]
+		if c.file, c.Effect = file, r.Of(file); !c.None() {
+			list = append(list, c)
+		}
+	}
+	return list
+}

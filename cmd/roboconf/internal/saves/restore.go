@@ -1,0 +1,32 @@
+package saves
+
+import (
+	"context"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// Restore gives some containers the files of their images again, and restarts the programs that had other ones.
+func Restore(ctx context.Context, lab Lab, containers []string) error {
+	c, r := &copier{lab: lab}, &round{overtaken: func() bool { return false }}
+	if err := c.refresh(ctx); err != nil {
+		return err
+	}
+	defer each(c.machines, (*machine).close)
+	var tasks []*task
+	for _, m := range c.machines {
+		for _, i := range m.Instances {
+			if !slices.Contains(containers, m.Container) {
+				continue
+			} else if m.err != nil {
+				return m.err
+			}
+			tasks = append(tasks, &task{Instance: i, machine: m})
+		}
+	}
+	if c.run(ctx, r, tasks); len(r.Problems) > 0 {
+		return i18n.Errorf("%s", r.Line())
+	}
+	return nil
+}

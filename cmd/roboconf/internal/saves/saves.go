@@ -1,0 +1,229 @@
+// Package saves brings the saved files of a project into the running containers of its lab.
+package saves
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/build/route"
+)
+
+// Session follows the files of one application. It is the build.Observer of its builds.
+//
+// A container gets files only if it has the image of the last build. It then gets every change of the session, so it
+// holds the files of the project whenever it was created. All other cases ask for a build.
+type Session struct {
+	ctx     context.Context
+	project string
+	report  func(present.Save)
+	changes *watch.Changes
+	saved   chan struct{} // has a value while pending waits
+	moved   chan struct{} // has a value after the lab has changed
+	cancel  context.CancelFunc
+	work    sync.WaitGroup
+
+	mu       sync.Mutex
+	files    files
+	routes   []*route.Route
+	built    int // the last save that the images of the routes have
+	building bool
+	paused   bool
+	pending  pending
+	notes    [2]i18n.Text // the last ones about the watch and about a scan
+
+	turn   sync.Mutex // held while containers change, so that a build waits for a migration
+	copier copier
+}
+
+// pending has the saves that were not handled yet.
+type pending struct {
+	after   int       // the last one that was
+	at      time.Time // of the first one; zero for none
+	inBuild bool      // that one came during a build
+	migrate bool      // the user wants the jobs to run
+}
+
+// Start watches the files of some routes in a project until Close. report is called from any goroutine.
+func Start(ctx context.Context, project string, routes []*route.Route, lab Lab, report func(present.Save)) *Session {
+	s := &Session{
+		project: project, report: report, changes: watch.NewChanges(), copier: copier{lab: lab},
+		saved: make(chan struct{}, 1), moved: make(chan struct{}, 1),
+	}
+	s.ctx, s.cancel = context.WithCancel(ctx)
+	s.files.watch = s.changes.Watch
+	s.follow(routes)
+	s.work.Go(s.watch)
+	s.work.Go(s.serve)
+	s.work.Go(func() { lab.Follow(s.ctx, func() { signal(s.moved) }) })
+	return s
+}
+
+// Close ends the session. The containers keep their files.
+func (s *Session) Close() {
+	s.cancel()
+	s.work.Wait()
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	s.changes.Close()
+	s.copier.close()
+}
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default: // it has one
+	}
+}
+
+// Pause makes saves wait, or ends that.
+func (s *Session) Pause(paused bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.paused = paused
+	signal(s.saved)
+}
+
+// Migrate runs the jobs of the project again.
+func (s *Session) Migrate() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.pending.migrate = true
+	signal(s.saved)
+}
+
+// Building implements build.Observer.
+func (s *Session) Building(routes []*route.Route) {
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ctx.Err() == nil {
+		s.follow(routes)
+	}
+	s.building, s.built, s.pending = true, s.files.last, pending{after: s.files.last}
+}
+
+// Built implements build.Observer.
+func (s *Session) Built(routes []*route.Route) {
+	s.turn.Lock()
+	defer s.turn.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.building = false; routes != nil && s.ctx.Err() == nil {
+		s.follow(routes)
+		s.notice(time.Now(), s.built)
+		s.copier.begin(s.ctx, routes)
+	}
+	s.pending.inBuild = !s.pending.at.IsZero()
+	signal(s.moved)
+	signal(s.saved)
+}
+
+func (s *Session) follow(routes []*route.Route) {
+	s.routes = routes
+	s.tell(s.files.follow(s.ctx, routes))
+}
+
+// tell reports once why saves are late or unknown.
+func (s *Session) tell(failure error) {
+	var notes [2]i18n.Text
+	if s.files.polling != "" {
+		notes[0] = i18n.Textf("some saves are noticed late: %s", s.files.polling)
+	}
+	if failure != nil && s.ctx.Err() == nil {
+		notes[1] = i18n.Textf("saves are not noticed: %s", failure)
+	}
+	for n, note := range notes {
+		if note != "" && note != s.notes[n] {
+			s.report(present.Save{Problems: []i18n.Text{note}})
+		}
+	}
+	s.notes = notes
+}
+
+func (s *Session) watch() {
+	for {
+		b, open := s.changes.Next(s.ctx)
+		if !open {
+			return
+		}
+		s.mu.Lock()
+		s.tell(s.files.update(s.ctx, b))
+		s.notice(b.At, s.files.last-1)
+		s.mu.Unlock()
+	}
+}
+
+// notice wakes serve if a change after a save has an effect.
+func (s *Session) notice(at time.Time, save int) {
+	if !slices.ContainsFunc(s.routes, func(r *route.Route) bool { return len(s.files.since(save, r)) > 0 }) {
+		return
+	}
+	if s.pending.at.IsZero() {
+		s.pending.at = at
+	}
+	signal(s.saved)
+}
+
+// gathered is how long changes of the lab are collected before its machines are listed.
+const gathered = 150 * time.Millisecond
+
+func (s *Session) serve() {
+	var later <-chan time.Time
+	for {
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-s.moved:
+			if s.copier.stale.Store(true); later == nil {
+				later = time.After(gathered)
+			}
+			continue
+		case <-later:
+			later = nil
+		case <-s.saved:
+		}
+		s.turn.Lock()
+		if r := s.next(); r != nil {
+			if s.copier.play(s.ctx, r); s.ctx.Err() == nil && r.Worth() {
+				r.Took = time.Since(r.At)
+				s.report(r.Save)
+			}
+		}
+		s.turn.Unlock()
+	}
+}
+
+// next takes the pending saves; nil while the containers must stay as they are.
+func (s *Session) next() *round {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.pending
+	if s.building || len(s.routes) == 0 || s.paused && !p.at.IsZero() && !p.migrate {
+		return nil
+	}
+	s.pending = pending{after: s.files.last}
+	r := &round{pending: p, routes: s.routes, built: s.built, last: s.files.last}
+	r.since = func(save int, of *route.Route) []change {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.files.since(save, of)
+	}
+	r.overtaken = func() bool { return len(s.saved) > 0 }
+	if r.At, r.Migration = p.at, p.migrate; p.at.IsZero() {
+		r.At = time.Now()
+	}
+	for _, of := range s.routes {
+		for _, c := range s.files.since(p.after, of) {
+			name, _ := route.Inside(s.project, c.file)
+			r.Files = append(r.Files, name)
+		}
+	}
+	r.Files = slices.Compact(slices.Sorted(slices.Values(r.Files)))
+	return r
+}

@@ -1,0 +1,151 @@
+package saves
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/build/route"
+	"github.com/roboconf/workbench/runtime/patch"
+)
+
+// task is the part of a round for one instance.
+type task struct {
+	Instance
+	machine  *machine
+	route    *route.Route
+	changes  []change
+	after    int          // the changes after this save are new
+	programs []patch.File // of a compiler
+
+	copied, mounted, compiled, restarts bool
+	hidden, written                     []string // files that were skipped, see patch.Result
+	outcome                             patch.Outcome
+	err                                 error
+}
+
+// as returns the present state of a file for one of its places.
+func (c change) as(p dockerfile.Place) patch.File {
+	f := patch.File{Path: p.Path, Owner: p.Owner}
+	switch info, err := os.Lstat(c.file); {
+	case c.removed || err != nil || !isFile(info.Mode()):
+		f.Kind = patch.Removed
+	case info.Mode()&fs.ModeSymlink != 0:
+		f.Kind = patch.Link
+		f.Target, _ = os.Readlink(c.file) // the agent refuses an empty one
+	default:
+		f.Source, f.Mode = c.file, cmp.Or(p.Mode, info.Mode().Perm())
+	}
+	return f
+}
+
+// copy gives a machine the files of its tasks, and decides which of those restart.
+func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
+	tasks = slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.machine != m })
+	if len(tasks) == 0 {
+		return
+	}
+	var files []patch.File
+	for _, t := range tasks {
+		for _, c := range t.changes {
+			for _, p := range c.Places {
+				files = append(files, c.as(p))
+			}
+		}
+		files = append(files, t.programs...)
+	}
+	var (
+		undone bool
+		result patch.Result
+		err    error
+	)
+	if m.has == 0 {
+		undone, err = m.conn.Reset(ctx)
+	}
+	if err == nil && len(files) > 0 {
+		result, err = m.conn.Apply(ctx, files)
+	}
+	if m.has = max(m.has, 1); err == nil { // otherwise it gets all again with the next save
+		m.has = save
+	}
+	slices.Sort(result.Changed)
+	for _, t := range tasks {
+		t.err, t.restarts = err, undone && !t.Job
+		for _, args := range t.decide(result) {
+			t.err = cmp.Or(t.err, m.conn.Run(ctx, patch.Command{Args: args}))
+		}
+	}
+}
+
+// decide takes the result of the copy, and returns the commands that have to run.
+func (t *task) decide(result patch.Result) (commands [][]string) {
+	changed := func(name string) bool { _, is := slices.BinarySearch(result.Changed, name); return is }
+	t.compiled = !t.Job && slices.ContainsFunc(t.programs, func(f patch.File) bool { return changed(f.Path) })
+	for _, c := range t.changes {
+		isNew := c.save > t.after
+		arrived := isNew && (c.Mounted || len(c.Places) == 0)
+		t.mounted = t.mounted || isNew && c.Mounted
+		for _, p := range c.Places {
+			switch {
+			case changed(p.Path):
+				t.copied, arrived = true, true
+			case isNew && slices.Contains(result.Mounted, p.Path):
+				t.hidden = append(t.hidden, p.Path)
+			case isNew && slices.Contains(result.Written, p.Path):
+				t.written = append(t.written, p.Path)
+			}
+		}
+		if !arrived {
+			continue
+		}
+		// A program that reloads itself may have ended at a broken file.
+		t.restarts = t.restarts || t.Failed || t.Job && c.Migrate || !t.Job && c.Restart
+		if c.Exec != nil && !slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
+			commands = append(commands, c.Exec)
+		}
+	}
+	t.restarts = t.restarts || t.compiled
+	return commands
+}
+
+// report adds what happened to the instance.
+func (t *task) report(s *present.Save) {
+	problem := func(format i18n.Text, args ...any) {
+		if text := i18n.Textf(format, args...); !slices.Contains(s.Problems, text) { // copies have the same ones
+			s.Problems = append(s.Problems, text)
+		}
+	}
+	if len(t.hidden) > 0 {
+		problem("a volume or mount hides %s, so it was not copied", api.Few(t.hidden))
+	}
+	if len(t.written) > 0 {
+		problem("the program has written %s, so it was not copied", api.Few(t.written))
+	}
+	switch {
+	case t.err != nil:
+		problem("%s did not get it: %s", t.Path, t.err)
+	case t.outcome.Failed():
+		if problem("%s: %s", t.Component, t.outcome.Cause); s.Output == nil {
+			s.Output = t.outcome.Lines
+		}
+	case t.Job && t.outcome.State != patch.Idle:
+		s.Add(present.Ran, t.Path)
+	case t.compiled && t.outcome.State != patch.Idle:
+		s.Add(present.Compiled, t.Path)
+	case t.outcome.State != patch.Idle:
+		s.Add(present.Restarted, t.Path)
+	case t.Job:
+	case t.restarts:
+		s.Add(present.Waits, t.Path)
+	case t.copied:
+		s.Add(present.Copied, t.Path)
+	case t.mounted:
+		s.Add(present.Mounted, t.Path)
+	}
+}

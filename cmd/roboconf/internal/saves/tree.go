@@ -1,0 +1,220 @@
+package saves
+
+import (
+	"cmp"
+	"context"
+	"hash/maphash"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/build/route"
+)
+
+// stamp tells two versions of a file apart.
+type stamp struct {
+	size, time int64
+	mode       fs.FileMode
+	sum        uint64 // of the content; 0 until the file changes, and for a large one
+}
+
+func stampOf(info fs.FileInfo) stamp {
+	return stamp{size: info.Size(), time: info.ModTime().UnixNano(), mode: info.Mode()}
+}
+
+const largestSummed = 4 << 20
+
+var seed = maphash.MakeSeed()
+
+// next returns the stamp of a file that may have changed. The content decides where it is known, because two saves can
+// have the same time, and editors save unchanged text.
+func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
+	if now = stampOf(info); info.Mode().IsRegular() && now.size <= largestSummed {
+		if content, err := os.ReadFile(file); err == nil {
+			now.sum = maphash.Bytes(seed, content) | 1
+		}
+	}
+	if s.sum != 0 && now.sum != 0 {
+		return now, s.sum != now.sum || s.mode != now.mode
+	}
+	return now, !s.describes(info)
+}
+
+func (s stamp) describes(info fs.FileInfo) bool {
+	s.sum = 0
+	return s == stampOf(info)
+}
+
+// tree knows the files of a source, which may be a single file. Its names are relative, with slashes.
+type tree struct {
+	route.Source
+	single  bool             // the source is one of route.Route.Files
+	files   map[string]stamp // nil before the first scan
+	folders map[string]int64 // with the time of their newest file
+	admits  func(name string, folder bool) bool
+	failed  bool // the last scan
+	// changed has the number of the last save of each file that has changed.
+	changed map[string]int
+}
+
+func (t *tree) path(name string) string { return filepath.Join(t.Dir, filepath.FromSlash(name)) }
+
+// update returns the files that a burst has changed. Only new files and folders need a scan.
+func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, scanned bool, err error) {
+	scanned = b.All || t.failed
+	for _, file := range b.Paths {
+		scanned = scanned || t.Git && slices.Contains([]string{".gitignore", gitfiles.IgnoreFile, "HEAD"}, filepath.Base(file))
+		name, inside := route.Inside(t.Dir, file)
+		if _, above := route.Inside(file, t.Dir); !inside {
+			scanned = scanned || above
+			continue
+		}
+		info, err := t.stat(file)
+		old, known := t.files[name]
+		_, wasFolder := t.folders[name]
+		switch {
+		case known && err != nil:
+			delete(t.files, name)
+			changed = append(changed, name)
+		case known && isFile(info.Mode()):
+			var differs bool
+			if t.files[name], differs = old.next(file, info); differs {
+				changed = append(changed, name)
+			}
+		default:
+			scanned = scanned || known || wasFolder || err == nil && (name == "." || t.admits(name, info.IsDir()))
+		}
+	}
+	if scanned || len(changed) > 1 { // git may also have added a tracked file that it ignores
+		var more []string
+		more, err = t.scan(ctx)
+		return append(changed, more...), true, err
+	}
+	return changed, false, nil
+}
+
+func (t *tree) stat(file string) (fs.FileInfo, error) {
+	if t.single {
+		return os.Stat(file)
+	}
+	return os.Lstat(file)
+}
+
+func isFile(mode fs.FileMode) bool { return mode.IsRegular() || mode&fs.ModeSymlink != 0 }
+
+// scan reads the whole source, and returns the files that differ from before.
+func (t *tree) scan(ctx context.Context) (changed []string, err error) {
+	list, folders, err := t.list(ctx)
+	if t.failed = err != nil; t.failed {
+		return nil, err
+	}
+	before := t.files
+	t.files, t.folders = make(map[string]stamp, len(list)), make(map[string]int64, len(folders))
+	for _, name := range folders {
+		t.folders[name] = 0
+	}
+	for _, f := range list {
+		s, differs := before[f.Name], false
+		if before == nil {
+			s = stampOf(f.Info)
+		} else if !s.describes(f.Info) {
+			s, differs = s.next(t.path(f.Name), f.Info)
+		}
+		if t.files[f.Name] = s; differs {
+			changed = append(changed, f.Name)
+		}
+		if dir := path.Dir(f.Name); f.Name != "." {
+			t.folders[dir] = max(t.folders[dir], s.time)
+		}
+		delete(before, f.Name)
+	}
+	return slices.AppendSeq(changed, maps.Keys(before)), nil
+}
+
+func (t *tree) list(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
+	if info, err := t.stat(t.Dir); err != nil || !info.IsDir() || t.single {
+		if t.admits = func(string, bool) bool { return false }; err == nil && isFile(info.Mode()) {
+			files = []gitfiles.File{{Name: ".", Info: info}}
+		}
+		return files, nil, nil
+	}
+	if t.Git {
+		view, err := gitfiles.Query{Dir: t.Dir, Also: t.Also, Without: t.Without}.View(ctx)
+		if err == nil {
+			t.admits = view.Admits
+			return view.Files, view.Folders, nil
+		} else if !os.IsPermission(err) || t.Also != "" { // a mount may have a folder that a container keeps to itself
+			return nil, nil, err
+		}
+	}
+	return t.walk(ctx)
+}
+
+// ofTools are folders that change without a save. A Dockerfile gets them only because no ignore file names them.
+var ofTools = []string{
+	".git", ".hg", ".idea", ".venv", "venv", "node_modules", "__pycache__", ".pytest_cache", ".mypy_cache", ".ruff_cache",
+}
+
+// walk lists what the Dockerfile may get.
+func (t *tree) walk(ctx context.Context) (files []gitfiles.File, folders []string, err error) {
+	seen := dockerfile.Whole(t.Dir, "")
+	if t.Dockerfile != "" {
+		if seen, err = dockerfile.Open(t.Dir, t.Dockerfile); err != nil {
+			return nil, nil, err
+		}
+	}
+	t.admits = func(name string, folder bool) bool {
+		base := path.Base(name)
+		if slices.Contains(t.Without, name) || folder && slices.Contains(ofTools, base) || textfile.IsStray(base) {
+			return false
+		}
+		return !seen.Ignores(name) || folder && seen.MayKeepBelow(name)
+	}
+	err = fs.WalkDir(os.DirFS(t.Dir), ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil: // it is gone or private; a build reports that if it matters
+		case len(files) > gitfiles.MaxFiles:
+			return i18n.Errorf("%s has more than %d files; name those that no image needs in .dockerignore",
+				t.Dir, gitfiles.MaxFiles)
+		case d.IsDir() && name != "." && !t.admits(name, true):
+			return fs.SkipDir
+		case d.IsDir():
+			folders = append(folders, name)
+		case isFile(d.Type()) && t.admits(name, false):
+			if info, err := d.Info(); err == nil {
+				files = append(files, gitfiles.File{Name: name, Info: info})
+			}
+		}
+		return ctx.Err()
+	})
+	return files, folders, err
+}
+
+// watched returns the folders in which its changes show, those with the newest files first.
+func (t *tree) watched() (list []string) {
+	if len(t.folders) == 0 {
+		dir := t.Dir
+		for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+			if info, err := os.Stat(dir); err == nil && info.IsDir() {
+				break
+			}
+		}
+		return []string{dir}
+	}
+	newer := func(a, b string) int { return cmp.Or(cmp.Compare(t.folders[b], t.folders[a]), cmp.Compare(a, b)) }
+	for _, name := range slices.SortedFunc(maps.Keys(t.folders), newer) {
+		list = append(list, t.path(name))
+	}
+	if t.Git { // for HEAD
+		list = append(list, filepath.Join(gitfiles.WorkTree(t.Dir), ".git"))
+	}
+	return list
+}

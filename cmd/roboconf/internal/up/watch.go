@@ -1,0 +1,100 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+// watchProject copies saved files into the containers, and passes those that need a build to stay.
+func (u *runner) watchProject(ctx context.Context) (end func()) {
+	u.rebuilds = make(chan present.Save, 1)
+	session := u.buildStep(u.dir, nil).Watch(ctx, u.c, func(s present.Save) {
+		if s.Rebuild {
+			select {
+			case u.rebuilds <- s:
+			default: // the build that waits takes these files too
+			}
+			return
+		}
+		for _, line := range s.Output {
+			u.out.say("  | %s", sanitize.Plain(line))
+		}
+		u.out.say(s.Line().MapRaw(sanitize.Plain))
+	})
+	u.observer = session
+	return session.Close
+}
+
+// sayReleased ends the lines of a save that needed a plan. It says nothing for the zero value.
+func (u *runner) sayReleased(ctx context.Context, s present.Save, started bool) {
+	if s.Rebuild && ctx.Err() == nil {
+		u.out.say(s.Released(time.Now(), started).MapRaw(sanitize.Plain))
+	}
+}
+
+// rebuild is reload for a save of the project.
+func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
+	projects.TellIfOutdated(ctx, u.out.s, u.dir)
+	switch release = u.reload(ctx); {
+	case release != 0:
+	case u.invalid != "":
+		u.sayReleased(ctx, s, false)
+	default:
+		s.Took = time.Since(s.At)
+		u.out.say(s.Line().MapRaw(sanitize.Plain))
+	}
+	return release
+}
+
+// reload lets the manager begin to apply changed files, and returns the number of their release. It returns 0 for
+// files that are invalid or equal to those that were applied last.
+func (u *runner) reload(ctx context.Context) (release int) {
+	var p api.Plan
+	var failure i18n.Text = "nothing was changed"
+	err := u.buildStep(u.dir, u.out.progress).RunSaved(ctx)
+	if err == nil {
+		p, err = client.Get(ctx, u.c, api.GetPlan, u.planQuery())
+		failure = "invalid files, nothing was changed"
+	}
+	mended := u.invalid != "" && err == nil
+	switch {
+	case err == nil && (p.Empty || p.Same) && mended:
+		u.out.say("the files are valid again, and equal to those that run")
+	case err == nil && !p.Empty && !p.Same:
+		u.out.plan(p, u.rehearse(ctx, u.c, p))
+		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
+		failure = "nothing was changed"
+		if err = p.Blocked(); err == nil {
+			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
+		}
+		if err == nil {
+			err = u.buildStep(u.dir, u.out.progress).Push(ctx)
+		}
+		if err == nil {
+			failure, q.Shown = "not all changes could be applied", p.Digest
+			err = client.Stream(ctx, u.c, api.PostApply, q, func(part api.ApplyPart) error {
+				release = cmp.Or(part.Release, release)
+				return nil
+			})
+		}
+	}
+	said := u.invalid
+	if u.invalid = ""; errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
+		return u.reload(ctx)
+	} else if err != nil && ctx.Err() == nil {
+		if u.invalid = i18n.Textf("%s: %s", failure, err); u.invalid != said { // one save may cause two looks
+			u.out.say(u.invalid)
+		}
+	}
+	return release
+}

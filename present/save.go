@@ -1,0 +1,99 @@
+package present
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+)
+
+// SaveResult is what a save has done to an instance.
+type SaveResult int
+
+// The results, in the order of a line.
+const (
+	Ran SaveResult = iota
+	Compiled
+	Restarted
+	Copied
+	Mounted
+	Waits
+	saveResults
+)
+
+var saveWords = [saveResults]i18n.Text{
+	Ran: "[[save]]ran %s", Compiled: "compiled and restarted %s", Restarted: "[[save]]restarted %s", Copied: "copied to %s",
+	Mounted: "mounted in %s", Waits: "kept for the start of %s",
+}
+
+// Save is what happened to saved files in a lab.
+type Save struct {
+	Files     []string // from the project; none if a new container has got earlier saves
+	At        time.Time
+	Took      time.Duration
+	Migration bool // the user has asked for the jobs to run
+	// Rebuild means that nothing happened yet, because the files need a build and a plan.
+	Rebuild  bool
+	Results  [saveResults][]string // the paths of instances
+	Problems []i18n.Text
+	Output   []string // of what has failed
+}
+
+// Add notes the result of an instance.
+func (s *Save) Add(r SaveResult, instance string) { s.Results[r] = append(s.Results[r], instance) }
+
+// Worth reports whether there is something to say.
+func (s Save) Worth() bool {
+	return len(s.Files)+len(s.Problems)+len(slices.Concat(s.Results[:Waits]...)) > 0 || s.Migration
+}
+
+// Line returns one line for the save.
+func (s Save) Line() i18n.Text {
+	var parts []i18n.Text
+	for result, instances := range s.Results {
+		var names []string
+		for _, instance := range instances {
+			names = append(names, path.Base(instance))
+		}
+		if slices.Sort(names); len(names) > 0 {
+			parts = append(parts, i18n.Textf(saveWords[result], api.Few(slices.Compact(names))))
+		}
+	}
+	switch {
+	case s.At.IsZero():
+		return i18n.Join("; ", s.Problems...)
+	case len(s.Problems) > 0:
+		return s.timed(i18n.Join("; ", slices.Concat(s.Problems, parts)...))
+	case len(parts) > 0:
+		return s.of(i18n.Textf("%s in %.2f s", i18n.Join(", ", parts...), s.Took.Seconds()))
+	case s.Migration:
+		return "no job of the project can run now"
+	}
+	return s.timed("nothing that runs has changed")
+}
+
+// Released returns the line for a save whose plan has ended.
+func (s Save) Released(now time.Time, started bool) i18n.Text {
+	if s.Took = now.Sub(s.At); !started {
+		return s.timed("it does not run")
+	}
+	return s.of(i18n.Textf("released in %.2f s", s.Took.Seconds()))
+}
+
+func (s Save) timed(what i18n.Text) i18n.Text {
+	return s.of(i18n.Textf("%s (%.2f s)", what, s.Took.Seconds()))
+}
+
+func (s Save) of(what i18n.Text) i18n.Text {
+	switch {
+	case len(s.Files) == 1:
+		return i18n.Textf("saved %s: %s", s.Files[0], what)
+	case len(s.Files) > 1:
+		return i18n.Textf("saved %s (+%d): %s", s.Files[0], len(s.Files)-1, what)
+	case s.Migration || s.Rebuild:
+		return what
+	}
+	return i18n.Textf("brought up to date: %s", what)
+}
