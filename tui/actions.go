@@ -162,6 +162,7 @@ var leaders = []struct{ key, id string }{
 	{"r", "run.start"},
 	{"F", "run.reload"},
 	{"A", "run.eager"},
+	{"M", "run.migrate"},
 	{"x", "run.stop"},
 	{"space", "run.pause"},
 	{".", "run.step"},

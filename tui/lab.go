@@ -146,6 +146,7 @@ func (rs *runs) labUpdated(n News) {
 	}
 	rs.run.Compare(rs.snap.Result.App)
 	rs.showRun()
+	rs.followSaves()
 	rs.askForServer()
 	rs.followReleases(rs.run.View())
 	rs.later(rs.cfg.WaitForUpdate(rs.lab))

@@ -9,7 +9,9 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -45,6 +47,12 @@ func (rs *runs) reloadActions() []pane.Action {
 			rs.texts.savedAll(func() { rs.reloadDue = reloadWanted })
 		}),
 		act("run.eager", "shift+f2", title, never, rs.toggleLiveReload),
+		act("run.migrate", "", "Run the migrations of the project again", now, func() {
+			if saver, is := rs.lab.(live.Saver); is {
+				rs.message = pane.Tell{Text: "running the migrations"}
+				saver.Migrate()
+			}
+		}),
 	}
 }
 
@@ -54,7 +62,24 @@ func (rs *runs) inLocalLab() bool { return rs.kind() == live.Deployment && !rs.i
 // liveReload reports whether saved files are applied to the open run at once.
 func (rs *runs) liveReload() bool { return rs.inLocalLab() && settings.LiveReload(rs.cfg.Preferences) }
 
+// followSaves shows what the lab has done with the saves of its project, and reloads it for those that need a build.
+func (rs *runs) followSaves() {
+	saver, is := rs.lab.(live.Saver)
+	if !is {
+		return
+	}
+	for _, s := range saver.FollowSaves(rs.liveReload()) {
+		if s.Rebuild {
+			rs.rebuilt = s
+			rs.applySaved()
+			continue
+		}
+		rs.request, rs.message = nil, pane.Tell{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
+	}
+}
+
 func (rs *runs) toggleLiveReload() {
+	defer rs.followSaves()
 	if settings.LiveReload(rs.cfg.Preferences) {
 		rs.prefs.keep(settings.LiveReloadName, "off")
 		rs.reloadDue, rs.message = noReload, pane.Tell{Text: "live reload is off"}
@@ -139,6 +164,7 @@ func (rs *runs) reloadIfDue() {
 func (rs *runs) reload(cause reloadCause) {
 	var plan live.Plan
 	lab, r, applied := rs.lab, newRequest(rs.run), false
+	r.save, rs.rebuilt = rs.rebuilt, present.Save{}
 	if rs.request = r; rs.message.Problem || rs.message.Text == rs.reloadNote {
 		rs.message = pane.Tell{}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -18,6 +19,7 @@ import (
 // request is the last plan or operation of the user. A manager accepts it long before its result is known, so the
 // status line follows it through the next views.
 type request struct {
+	save     present.Save // that has caused it, if any
 	run      live.Run
 	steps    int                  // of a plan, once the manager has accepted them all
 	empty    bool                 // it is a plan without steps
@@ -138,6 +140,8 @@ func (r *request) next(v *live.View, shown pane.Tell) (message pane.Tell, over b
 		r.shown = i18n.Plural(old, "%d instance is still outdated", "%d instances are still outdated")
 	case over && r.empty:
 		r.shown = "everything is as the text says"
+	case over && r.save.Rebuild:
+		r.shown = r.save.Released(v.Time, true).MapRaw(sanitize.Plain)
 	case over:
 		r.shown = i18n.Textf("applied %s", steps)
 	case r.failed:

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/simulator"
 	"github.com/roboconf/workbench/simulator/profile"
@@ -41,11 +42,12 @@ type runs struct {
 	request  *request         // nil unless the status line waits for its result
 	asked    *live.Question   // the last one of the server that was shown
 
-	reloadDue  reloadCause // of the reload that begins as soon as it can
-	reloadNote i18n.Text   // the last message about a reload that waits
-	released   releaseKey  // when the releases were read
-	reloading  *job        // the last reload
-	looks      int         // how often the destinations were asked for; only the last answer counts
+	rebuilt    present.Save // of the project, for the next reload
+	reloadDue  reloadCause  // of the reload that begins as soon as it can
+	reloadNote i18n.Text    // the last message about a reload that waits
+	released   releaseKey   // when the releases were read
+	reloading  *job         // the last reload
+	looks      int          // how often the destinations were asked for; only the last answer counts
 
 	deployedIn []Lab // where the application is known to be deployed
 }

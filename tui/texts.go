@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/source"
+	"github.com/roboconf/workbench/runtime/sources"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -156,7 +157,9 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 			then()
 			return
 		}
-		tx.applySaved()
+		if len(written) > 1 || tx.needsPlan(file) {
+			tx.applySaved()
+		}
 	}
 }
 
@@ -212,9 +215,15 @@ func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, 
 	if len(changes) > 0 {
 		tx.notify(pane.Disk{Changes: changes})
 	}
-	if slices.ContainsFunc(changes, func(c workspace.Change) bool { return !config.IsEnvironmental(c.File) }) {
+	counts := func(c workspace.Change) bool { return !config.IsEnvironmental(c.File) && tx.needsPlan(c.File) }
+	if slices.ContainsFunc(changes, counts) {
 		tx.applySaved()
 	}
+}
+
+// needsPlan reports whether a lab does not follow a file by itself.
+func (tx *texts) needsPlan(file string) bool {
+	return !sources.OnlyOfImages(tx.ws.Dir(), tx.snap.Result, file)
 }
 
 // diskChanged reads the folder again, and waits for the next change.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -37,6 +38,7 @@ type Run struct {
 	builder  chan struct{}                    // has a value while images are built
 	atEnd    func(func()) (stop func() bool)  // calls a function when the run ends
 	ending   sync.Once
+	session  Saves                          // nil in an environment
 	tunnel   func() (*client.Tunnel, error) // opens it for the first link; it ends with the run
 	failedAt map[string]time.Time           // by path: the last failure in the timeline; it belongs to follow
 
@@ -47,6 +49,7 @@ type Run struct {
 	building bool      // progress is that of a build of images
 	entries  []trace.Entry
 	lines    []live.Line
+	saves    []present.Save
 	facts    map[string]live.Machine
 	state    api.View
 	question *live.Question // the last one of the server
@@ -79,6 +82,10 @@ type Deployment struct {
 	Changes func() Change
 	// Build gets the images of the saved files, before a plan is made for them; it may be nil.
 	Build func(ctx context.Context, progress func(i18n.Text)) error
+	// Watch begins to follow the project, paused; it may be nil.
+	Watch func(ctx context.Context, report func(present.Save)) Saves
+	// Restore undoes what saves have copied, before a return to a release; it may be nil.
+	Restore func(ctx context.Context, p api.Plan, progress func(i18n.Text)) error
 	// Push sends those images to the registry of a cluster, before their plan is applied; it may be nil.
 	Push func(ctx context.Context, progress func(i18n.Text)) error
 	// ShareKeys gives the manager those of the missing secrets that are keys of sealed values; it may be nil.
@@ -120,6 +127,10 @@ func Open(ctx context.Context, in Deployment, progress func(i18n.Text)) (*Run, e
 		cancel()
 		r.Wait()
 		return nil, errors.Join(err, in.Disconnect())
+	}
+	if in.Watch != nil {
+		r.session = in.Watch(following, r.saved)
+		r.work.Go(func() { <-following.Done(); r.session.Close() })
 	}
 	r.work.Go(func() { r.operate(following) })
 	r.work.Go(func() { r.followManager(following) })

@@ -159,6 +159,11 @@ func (r *Run) Accept(accepted live.Plan) live.Work {
 		if err := r.shareKeys(ctx, p.Plan); err != nil {
 			return err
 		}
+		if r.in.Restore != nil && p.query.Back {
+			if err := r.in.Restore(ctx, p.Plan, progress); err != nil {
+				return err
+			}
+		}
 		if r.in.Push != nil && !p.query.Back {
 			if err := r.in.Push(ctx, progress); err != nil {
 				return err

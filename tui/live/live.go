@@ -72,6 +72,14 @@ type Lab interface {
 	Leave() Work
 }
 
+// Saver is a Lab that copies the saved files of a project into its containers.
+type Saver interface {
+	// FollowSaves turns that on or off, and returns the saves since the last call.
+	FollowSaves(on bool) []present.Save
+	// Migrate runs the jobs of the project again. The result is among the saves.
+	Migrate()
+}
+
 // Versioned is a Lab that keeps its releases.
 type Versioned interface {
 	// Releases returns them, the oldest first. It may take long.

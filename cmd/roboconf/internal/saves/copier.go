@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -203,8 +204,12 @@ func (c *copier) compile(ctx context.Context, r *round, tasks []*task) bool {
 		compiler := c.compilers[t.route.Image]
 		t.programs, err = compiler.run(ctx, r.last, r.since(cmp.Or(compiler.has, r.built), t.route))
 		if failed, is := errors.AsType[*docker.ScriptError](err); is {
-			r.Problems = append(r.Problems, i18n.Textf("%s does not compile, so nothing was changed", t.Component))
-			r.Output = lines(failed.Output)
+			// go build names each package in a line that begins with #.
+			errs := slices.DeleteFunc(lines(failed.Output), func(line string) bool { return line[0] == '#' })
+			first := strings.Join(errs[:min(1, len(errs))], "")
+			if r.Problems = append(r.Problems, i18n.Textf("not compiled: %s", first)); len(errs) > 1 {
+				r.Output = errs
+			}
 			return false
 		} else if err != nil { // the builder can do what that container cannot
 			r.Rebuild = len(r.Files) > 0

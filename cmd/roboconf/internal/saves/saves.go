@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/roboconf/workbench/editor/watch"
@@ -24,15 +25,17 @@ type Session struct {
 	changes *watch.Changes
 	saved   chan struct{} // has a value while pending waits
 	moved   chan struct{} // has a value after the lab has changed
+	begun   chan struct{} // gets a value with the first build
 	cancel  context.CancelFunc
 	work    sync.WaitGroup
+
+	paused, migrate atomic.Bool
 
 	mu       sync.Mutex
 	files    files
 	routes   []*route.Route
 	built    int // the last save that the images of the routes have
 	building bool
-	paused   bool
 	pending  pending
 	notes    [2]i18n.Text // the last ones about the watch and about a scan
 
@@ -48,18 +51,25 @@ type pending struct {
 	migrate bool      // the user wants the jobs to run
 }
 
-// Start watches the files of some routes in a project until Close. report is called from any goroutine.
+// Start watches the files of some routes in a project until Close, paused. report is called from any goroutine.
 func Start(ctx context.Context, project string, routes []*route.Route, lab Lab, report func(present.Save)) *Session {
 	s := &Session{
 		project: project, report: report, changes: watch.NewChanges(), copier: copier{lab: lab},
-		saved: make(chan struct{}, 1), moved: make(chan struct{}, 1),
+		saved: make(chan struct{}, 1), moved: make(chan struct{}, 1), begun: make(chan struct{}, 1),
 	}
 	s.ctx, s.cancel = context.WithCancel(ctx)
+	s.paused.Store(true)
 	s.files.watch = s.changes.Watch
 	s.follow(routes)
 	s.work.Go(s.watch)
 	s.work.Go(s.serve)
-	s.work.Go(func() { lab.Follow(s.ctx, func() { signal(s.moved) }) })
+	s.work.Go(func() {
+		select {
+		case <-s.begun:
+			lab.Follow(s.ctx, func() { signal(s.moved) })
+		case <-s.ctx.Done():
+		}
+	})
 	return s
 }
 
@@ -82,17 +92,14 @@ func signal(c chan struct{}) {
 
 // Pause makes saves wait, or ends that.
 func (s *Session) Pause(paused bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.paused = paused
-	signal(s.saved)
+	if s.paused.Swap(paused) && !paused {
+		signal(s.saved)
+	}
 }
 
 // Migrate runs the jobs of the project again.
 func (s *Session) Migrate() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.pending.migrate = true
+	s.migrate.Store(true)
 	signal(s.saved)
 }
 
@@ -117,6 +124,7 @@ func (s *Session) Built(routes []*route.Route) {
 	if s.building = false; routes != nil && s.ctx.Err() == nil {
 		s.follow(routes)
 		s.notice(time.Now(), s.built)
+		signal(s.begun)
 		s.copier.begin(s.ctx, routes)
 	}
 	s.pending.inBuild = !s.pending.at.IsZero()
@@ -204,9 +212,10 @@ func (s *Session) next() *round {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.pending
-	if s.building || len(s.routes) == 0 || s.paused && !p.at.IsZero() && !p.migrate {
+	if s.building || !s.migrate.Load() && (len(s.routes) == 0 || s.paused.Load() && !p.at.IsZero()) {
 		return nil
 	}
+	p.migrate = s.migrate.Swap(false)
 	s.pending = pending{after: s.files.last}
 	r := &round{pending: p, routes: s.routes, built: s.built, last: s.files.last}
 	r.since = func(save int, of *route.Route) []change {

@@ -359,6 +359,10 @@ func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
 				continue
 			}
 			save = present.Save{At: time.Now(), Rebuild: true}
+			select {
+			case save = <-u.rebuilds: // a change of branch has both
+			default:
+			}
 			release = u.reload(ctx)
 		case save = <-u.rebuilds:
 			release = u.rebuild(ctx, save)

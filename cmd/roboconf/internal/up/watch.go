@@ -31,6 +31,7 @@ func (u *runner) watchProject(ctx context.Context) (end func()) {
 		}
 		u.out.say(s.Line().MapRaw(sanitize.Plain))
 	})
+	session.Pause(false)
 	u.observer = session
 	return session.Close
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/external"
+	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -111,18 +112,7 @@ func (l *labs) connect(
 	if dir, name := deployment.SplitReference(reference); name != "" {
 		in.Changes = changesIn(dir, name)
 	}
-	in.Build = func(ctx context.Context, progress func(i18n.Text)) error {
-		if reason := scaffold.Outdated(ctx, d.Source, os.LookupEnv); reason != "" {
-			return i18n.Errorf("%s; ^K I updates the model", reason)
-		}
-		if reason := edit.Outdated(ctx, d.Source); reason != "" {
-			return i18n.Errorf("%s", reason)
-		}
-		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices, Progress: progress}.RunSaved(ctx)
-	}
-	in.Push = func(ctx context.Context, progress func(i18n.Text)) error {
-		return imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Progress: progress}.Push(ctx)
-	}
+	addImages(&in, imaging.Build{Host: l.host, Dir: d.Source, Environment: d.Environment, Choices: q.Choices})
 	in.ShareKeys = func(ctx context.Context, missing []string) error {
 		_, err := imaging.ShareSealingKeys(ctx, d.Client, missing)
 		return err
@@ -218,5 +208,37 @@ func changesIn(dir, name string) func() lab.Change {
 			with, _, _ := external.Apply(changes.WithRollout(app), changes.Exports, changes.Bindings)
 			return cmp.Or(with, app)
 		}
+	}
+}
+
+// addImages gives a deployment the functions that build its images, and copy saves into their containers.
+func addImages(in *lab.Deployment, b imaging.Build) {
+	with := func(progress func(i18n.Text)) imaging.Build {
+		b := b
+		b.Progress = progress
+		return b
+	}
+	in.Build = func(ctx context.Context, progress func(i18n.Text)) error {
+		if reason := scaffold.Outdated(ctx, b.Dir, os.LookupEnv); reason != "" {
+			return i18n.Errorf("%s; ^K I updates the model", reason)
+		}
+		if reason := edit.Outdated(ctx, b.Dir); reason != "" {
+			return i18n.Errorf("%s", reason)
+		}
+		return with(progress).RunSaved(ctx)
+	}
+	in.Push = func(ctx context.Context, progress func(i18n.Text)) error {
+		return with(progress).Push(ctx)
+	}
+	if b.Environment != "" {
+		return
+	}
+	in.Watch = func(ctx context.Context, report func(present.Save)) lab.Saves {
+		session := b.Watch(ctx, in.Client, report)
+		b.Observer = session
+		return session
+	}
+	in.Restore = func(ctx context.Context, p api.Plan, progress func(i18n.Text)) error {
+		return with(progress).Restore(ctx, in.Client, p)
 	}
 }

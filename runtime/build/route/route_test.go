@@ -1,0 +1,86 @@
+package route_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/moby/patternmatcher"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/build/route"
+)
+
+func words(e route.Effect) string {
+	var list []string
+	for _, p := range e.Places {
+		list = append(list, p.Path)
+	}
+	for n, is := range []bool{e.Rebuild, e.Mounted, e.Restart} {
+		if is {
+			list = append(list, []string{"rebuild", "mounted", "restart"}[n])
+		}
+	}
+	return strings.Join(append(list, e.Exec...), " ")
+}
+
+func TestEffects(t *testing.T) {
+	plain := route.Route{
+		Context: "/p", Files: []string{"/p/.env"},
+		Flow: dockerfile.NewFlow("FROM x\nCOPY . /app\nRUN npm ci", dockerfile.Settings{}),
+	}
+	mounted := plain
+	mounted.Mounts, mounted.Shared = []route.Mount{{Dir: "/p", Target: "/app"}}, []string{"/p"}
+	reloading, distant, ruled := mounted, plain, plain
+	reloading.Reloads = route.JavaScript
+	distant.Mounts = []route.Mount{{Dir: "/p", Target: "/app", Copied: true}}
+	ignore, _ := patternmatcher.New([]string{"cache/"})
+	for _, text := range []string{"sync /p/web:/srv", "rebuild /p/web/lib", "restart /p/a.ini", "ignore /p/docs", "sync+exec /p/c:/c"} {
+		w, err := image.ParseWatch(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ruled.Rules = append(ruled.Rules, route.Rule{Watch: w, Ignore: ignore, Exec: []string{"reload"}})
+	}
+	for n, c := range []struct {
+		route.Route
+		file, want string
+	}{
+		{plain, "a.js", "/app/a.js restart"},
+		{plain, "README.md", "/app/README.md"},
+		{plain, ".env", "rebuild"},
+		{plain, "../other/a.js", ""},
+		{mounted, "a.js", "mounted restart"},
+		{mounted, "a.ts", "rebuild"},
+		{mounted, "shop.sqlite", ""},
+		{reloading, "a.ts", "mounted"},
+		{reloading, "a.pug", "mounted restart"},
+		{reloading, "package.json", "rebuild"},
+		{distant, "a.json", "/app/a.json restart"},
+		{ruled, "web/a.js", "/srv/a.js"},
+		{ruled, "web/cache/a.js", ""},
+		{ruled, "web/lib/a.js", "rebuild"},
+		{ruled, "a.ini", "restart"},
+		{ruled, "docs/a.md", ""},
+		{ruled, "c", "/c reload"},
+		{ruled, "a.js", "/app/a.js restart"},
+	} {
+		if got := words(c.Of("/p/" + c.file)); got != c.want {
+			t.Errorf("%d, %s: %q, want %q", n, c.file, got, c.want)
+		}
+	}
+}
+
+func TestReloads(t *testing.T) {
+	scripts := map[string]string{"dev": "nodemon app.js", "start": "node app.js", "show": "vite preview"}
+	for line, want := range map[string]route.Reloads{
+		"gunicorn app:app": route.Nothing, "uvicorn main:app --reload": route.Python,
+		"python manage.py runserver": route.Python, "python manage.py runserver --noreload": route.Nothing,
+		"npm run dev": route.JavaScript, "npm start": route.Nothing, "yarn show": route.Nothing,
+		"/docker-entrypoint.sh nginx -g": route.Pages, "sh -c nginx & gunicorn": route.Nothing,
+	} {
+		if got := route.ReloadsOf(strings.Fields(line), nil, scripts); got != want {
+			t.Errorf("%s: %v, want %v", line, got, want)
+		}
+	}
+}

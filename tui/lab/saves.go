@@ -1,0 +1,43 @@
+package lab
+
+import (
+	"slices"
+
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/tui/live"
+)
+
+// Saves brings the saved files of a project into the containers of its lab. Only Close may take long.
+type Saves interface {
+	Pause(bool)
+	Migrate()
+	Close()
+}
+
+var _ live.Saver = (*Run)(nil)
+
+func (r *Run) saved(s present.Save) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	const most = 100 // nobody takes them while another application is shown
+	r.saves = append(slices.Clip(r.saves[max(0, len(r.saves)-most):]), s)
+	r.notify()
+}
+
+// FollowSaves implements live.Saver.
+func (r *Run) FollowSaves(on bool) (list []present.Save) {
+	if r.session != nil {
+		r.session.Pause(!on)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	list, r.saves = r.saves, nil
+	return list
+}
+
+// Migrate implements live.Saver.
+func (r *Run) Migrate() {
+	if r.session != nil {
+		r.session.Migrate()
+	}
+}
