@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/release"
@@ -73,7 +74,12 @@ func (d managed) apply(ctx context.Context, q api.ApplyRequest, sendPart func(ap
 		return err
 	}
 	if err := api.Require(ctx, api.Admin); err != nil && len(q.Trust) > 0 {
-		return i18n.Errorf("allow the application to use the host of the manager: %w", err)
+		err = i18n.Errorf("allow the application to use the host of the manager: %w", err)
+		if d.Environment != "" {
+			err = i18n.Errorf("%w; an administrator can run this with these files: %s", err,
+				shellword.Join("roboconf", "trust", "add", "--at", d.Environment))
+		}
+		return err
 	}
 	ctx = context.WithoutCancel(ctx)
 	send := func(part api.ApplyPart) { _ = sendPart(part) } // the client may have ended

@@ -11,7 +11,7 @@ import (
 func (d managed) consoleRoutes(r router) {
 	views := console.Views{
 		Running: d.Running,
-		Plan:    withMissingSecrets(d.plan),
+		Plan:    d.plan,
 		Rehearse: func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
 			return rehearse(ctx, d.Proposed(), q)
 		},

@@ -114,7 +114,7 @@ func (g *Gateway) routes() router {
 	reply(r, api.GetResult, with(g.find, result))
 
 	uploadRoutes(r, g.uploads, g.added)
-	reply(r, api.GetPlan, withMissingSecrets(g.plan))
+	reply(r, api.GetPlan, g.plan)
 	reply(r, api.GetRehearsal, g.rehearsal)
 	stream(r, api.PostApply, g.apply)
 	forward(r, g, api.GetRollout, nil)

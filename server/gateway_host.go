@@ -3,13 +3,11 @@ package server
 import (
 	"context"
 	"errors"
-	"io"
 	"os"
 	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
@@ -26,13 +24,15 @@ func (g *Gateway) hostRoutes(r router) {
 	accept(r, api.PostClean, g.clean)
 	reply(r, api.GetVolumes, g.listVolumes)
 	stream(r, api.PostVolumeRemoval, g.removeVolumes)
-	reply(r, api.GetSecrets, listSecrets)
-	accept(r, api.PostSecret, setSecret)
-	accept(r, api.PostSecretRemoval, removeSecrets)
+	ownerFinder(g.owner).routes(r)
 	reply(r, api.GetGenerated, g.generated)
 	reply(r, api.PostTrust, g.trust)
 	accept(r, api.PostTrustRemoval, func(context.Context, api.None) error {
-		return deployment.TrustIn(g.Options.Root).Remove(g.trustedAs())
+		err := deployment.TrustIn(g.Options.Root).Remove(g.trustedAs())
+		if errors.Is(err, trust.ErrNone) {
+			return api.ErrUntrusted.Errorf("%w", err)
+		}
+		return err
 	})
 }
 
@@ -78,10 +78,14 @@ func (g *Gateway) trust(context.Context, api.None) (api.Permission, error) {
 
 func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.Preflight, err error) {
 	dir, name := g.files()
+	var secrets platform.Secrets
+	if o, err := g.owner(); err == nil { // the plan reports errors
+		secrets = o.Secrets().Value
+	}
 	if name == "" {
-		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx, "", nil, false)
+		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx, "", nil, false, secrets)
 		if t, err := deployment.ReadTemplate(dir, ""); err == nil { // the plan reports errors
-			out.Targets = g.Options.Platforms.CheckTargets(t.Targets, os.LookupEnv)
+			out.Targets = g.Options.Platforms.CheckTargets(t.Targets, os.LookupEnv, secrets)
 		}
 		return out, nil
 	}
@@ -94,7 +98,7 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 		ctx, cancel = context.WithTimeout(ctx, api.AnswerTimeout)
 		defer cancel()
 	}
-	out.Where, out.Needs = p.Check(ctx, name, e.Target, q.Named)
+	out.Where, out.Needs = p.Check(ctx, name, e.Target, q.Named, secrets)
 	return out, nil
 }
 
@@ -160,55 +164,6 @@ func (g *Gateway) clean(ctx context.Context, q api.CleanRequest) error {
 		})
 		if seen && q.Allows(o.Orphan) {
 			err = errors.Join(err, o.Remove(ctx))
-		}
-	}
-	return err
-}
-
-func listSecrets(context.Context, api.None) ([]string, error) {
-	store, err := secret.Own(os.Getenv)
-	if err != nil {
-		return nil, err
-	}
-	names, err := store.Names()
-	return append([]string{}, names...), err
-}
-
-type planner = func(context.Context, api.PlanQuery) (api.Plan, error)
-
-// withMissingSecrets adds to plans which of their secrets this host lacks.
-func withMissingSecrets(plan planner) planner {
-	return func(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
-		p, err := plan(ctx, q)
-		if len(p.Secrets) > 0 {
-			stored, _ := listSecrets(ctx, api.None{}) // storing one reports the error
-			isStored := func(name string) bool { return slices.Contains(stored, name) }
-			p.Missing = slices.DeleteFunc(slices.Clone(p.Secrets), isStored)
-		}
-		return p, err
-	}
-}
-
-func setSecret(_ context.Context, q api.SecretRequest) error {
-	store, err := secret.Own(os.Getenv)
-	if err != nil {
-		return err
-	}
-	value, err := io.ReadAll(q.Content)
-	if err == nil && len(value) == 0 {
-		err = i18n.Errorf("it is empty")
-	}
-	if err != nil {
-		return api.ErrBadRequest.Errorf("read the secret %s: %w", q.Name, err)
-	}
-	return store.Set(q.Name, string(value))
-}
-
-func removeSecrets(_ context.Context, q api.NamesRequest) error {
-	store, err := secret.Own(os.Getenv)
-	for _, name := range q.Names {
-		if err == nil {
-			err = store.Remove(name)
 		}
 	}
 	return err

@@ -131,7 +131,7 @@ func (m managerServer) routes(d managed) router {
 	m.operatingRoutes(r, d)
 
 	uploadRoutes(r, func() (uploads, error) { return d.uploads, nil }, func(uploads, string) error { return nil })
-	reply(r, api.GetPlan, withMissingSecrets(d.plan))
+	reply(r, api.GetPlan, d.plan)
 	reply(r, api.GetRehearsal, func(ctx context.Context, q api.RehearsalQuery) (api.Rehearsal, error) {
 		return rehearse(ctx, d.Proposed(), q)
 	})

@@ -35,9 +35,7 @@ func (m managerServer) networkRoutes(r router, d managed) {
 	})
 	accept(r, api.GetPing, func(context.Context, api.None) error { return nil })
 	stream(r, api.PostRemoval, d.remove)
-	reply(r, api.GetSecrets, listSecrets)
-	accept(r, api.PostSecret, setSecret)
-	accept(r, api.PostSecretRemoval, removeSecrets)
+	ownerFinder(d.owner).routes(r)
 	reply(r, api.GetGenerated, func(context.Context, api.None) ([]api.GeneratedSecret, error) {
 		return d.Current().Generated().List(d.Name)
 	})

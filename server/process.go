@@ -43,6 +43,7 @@ func (l launch) options(p Program, progress func(i18n.Text)) deployment.Options 
 	o.Domain, o.Machines, o.Recipes, o.Broker = l.Domain, l.Machines, l.Recipes, brokers.Choice(l.Broker)
 	o.Beat, o.Grace, o.Progress = l.Beat, l.Grace, progress
 	o.Trust = deployment.TrustIn(l.Root)
+	o.Trust.Environment = l.Environment
 	o.Reports = managerd.Reports{Templates: l.Reports, Output: l.ReportsTo}
 	if l.Environment != "" {
 		o.Beat = hostBeat

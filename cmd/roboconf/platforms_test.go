@@ -23,7 +23,7 @@ func TestTargetsSayWhatTheyLack(t *testing.T) {
 		"handler = ec2":                                         "on this host, containers or processes replace these machines",
 	} {
 		one := template.Target{ID: "one", Component: "VM", File: "graph/VM/target.properties", Text: text}
-		needs := platforms().CheckTargets([]template.Target{one}, env)
+		needs := platforms().CheckTargets([]template.Target{one}, env, nil)
 		if len(needs) != 1 || needs[0].Fix.String() != cure || needs[0].Fine() != (cure == "") {
 			t.Errorf("%q: %+v, want the cure %q", text, needs, cure)
 		}

@@ -43,7 +43,7 @@ func TestPasswordAfterTheFirstPush(t *testing.T) {
 
 	clitest.Write(t, file, plain+"embedded.sudo.password = ${secret:sudo}\n")
 	said, err := p.try(t, push...)
-	if err == nil || !strings.Contains(said, "roboconf secret set sudo") || strings.Contains(said, "manager again") ||
+	if err == nil || !strings.Contains(said, " --at staging sudo") || strings.Contains(said, "manager again") ||
 		!strings.Contains(said, "without it: /db, /web; to use sudo, remove all machines with roboconf destroy shop") {
 		t.Fatalf("%v:\n%s", err, said)
 	}

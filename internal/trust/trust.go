@@ -74,7 +74,11 @@ func (n *Needed) Words() i18n.Text {
 }
 
 // Store stores permissions, one file for each folder. Without a directory, it allows nothing.
-type Store struct{ Dir string }
+type Store struct {
+	Dir string
+	// Environment is the one whose permissions of AllowThere count too.
+	Environment string
+}
 
 // Record contains the permissions of a folder.
 type Record struct {
@@ -98,16 +102,38 @@ func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
 	if len(uses) == 0 {
 		return nil, nil
 	}
-	var r Record
-	if s.Dir != "" {
-		known, err := read(s.file(folder))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-		r = known
+	lines, err := s.Allowed(folder)
+	if err != nil {
+		return nil, err
 	}
-	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool { return r.Folder == folder && slices.Contains(r.Lines, sum(u.Line)) }), nil
+	return slices.DeleteFunc(slices.Clone(uses), func(u Use) bool { return slices.Contains(lines, sum(u.Line)) }), nil
 }
+
+// Allowed returns the Lines of a folder, with those that are allowed in the environment.
+func (s Store) Allowed(folder string) ([]string, error) {
+	lines, err := s.Lines(folder)
+	there, failed := s.Lines(s.there(folder))
+	return append(lines, there...), errors.Join(err, failed)
+}
+
+// there returns the name under which the permissions of AllowThere are stored.
+func (s Store) there(folder string) string { return folder + " --at " + s.Environment }
+
+// AllowThere allows more uses for a folder, only in the environment. Earlier ones stay, because the running release
+// may need them.
+func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
+	lines, err := s.Lines(s.there(folder))
+	if err != nil {
+		return err
+	}
+	for _, u := range uses {
+		lines = append(lines, sum(u.Line))
+	}
+	return s.AllowLines(s.there(folder), lines, now)
+}
+
+// RemoveThere is Remove for the permissions of AllowThere.
+func (s Store) RemoveThere(folder string) error { return s.Remove(s.there(folder)) }
 
 // Allow allows exactly these uses for a folder. It replaces earlier permissions.
 func (s Store) Allow(folder string, uses []Use, now time.Time) error {
@@ -121,7 +147,7 @@ func (s Store) Allow(folder string, uses []Use, now time.Time) error {
 // Lines returns Record.Lines of a folder; nil if it is not trusted.
 func (s Store) Lines(folder string) ([]string, error) {
 	r, err := read(s.file(folder))
-	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) {
+	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) || err == nil && r.Folder != folder {
 		return nil, nil
 	}
 	return r.Lines, err

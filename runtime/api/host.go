@@ -60,6 +60,11 @@ type Permission struct {
 	Uses   []trust.Use `json:"uses,omitempty"`
 }
 
+// AllowRequest allows lines of an application to use the host of its manager.
+type AllowRequest struct {
+	Uses []trust.Use `json:"uses"` // as in the hostUses of a plan
+}
+
 // TerminalSize is the size of a terminal in cells.
 type TerminalSize struct {
 	Width  int `json:"width,omitempty"`

@@ -14,7 +14,7 @@ import (
 
 // Version is the version of the API. It is raised when clients need something that earlier managers lack. Managers
 // without one have version 1.
-const Version = 7
+const Version = 8
 
 // Traits say who answers a request, and how.
 type Traits uint8
@@ -191,12 +191,22 @@ var (
 		"Stores the body as a secret of the host")
 	PostSecretRemoval = route[NamesRequest, None]("POST /v1/secrets/removal", Admin, GatewayOnly|AlsoTCP,
 		"Deletes secrets of the host")
+	GetOwnSecrets = route[None, []string]("GET /v1/secrets/own", Admin, GatewayOnly|AlsoTCP,
+		"The names of the secrets of the application in its environment; also while it is not deployed")
+	PostOwnSecret = route[SecretRequest, None]("POST /v1/secrets/own", Admin, GatewayOnly|AlsoTCP,
+		"Stores the body as such a secret, which hides the one of the host")
+	PostOwnSecretRemoval = route[NamesRequest, None]("POST /v1/secrets/own/removal", Admin, GatewayOnly|AlsoTCP,
+		"Deletes such secrets")
 	GetGenerated = route[None, []GeneratedSecret]("GET /v1/secrets/generated", Admin, GatewayOnly|AlsoTCP,
 		"The secrets that were generated for the application, with their values; also after its removal")
 	PostTrust = route[None, Permission]("POST /v1/trust", Admin, GatewayOnly,
 		"Allows the targets of the environment to run commands and read files on the host")
 	PostTrustRemoval = route[None, None]("POST /v1/trust/removal", Admin, GatewayOnly,
 		"Takes that permission back")
+	PostAllowed = route[AllowRequest, None]("POST /v1/trust/lines", Admin, GatewayOnly|AlsoTCP,
+		"Allows lines of the application to use the host in its environment, before a plan has them")
+	PostAllowedRemoval = route[None, bool]("POST /v1/trust/lines/removal", Admin, GatewayOnly|AlsoTCP,
+		"Takes those permissions back, and says whether there were any")
 )
 
 var table []Endpoint

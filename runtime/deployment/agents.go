@@ -213,7 +213,7 @@ func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 	if !can || !hasOldAgent(st) {
 		return nil
 	}
-	properties, err := platform.ResolveSecrets(s.provider.Properties(machineOf(st), s.opt.Agent))
+	properties, err := s.Current().resolve(s.provider.Properties(machineOf(st), s.opt.Agent))
 	if err != nil {
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/secrets"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -147,7 +148,7 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 		a.Generated = append(a.Generated, backup.Secret(g))
 	}
 	if err == nil {
-		a.Trust, err = s.opt.Trust.Lines(s.Source)
+		a.Trust, err = s.opt.Trust.Allowed(s.Source)
 	}
 	if err == nil && s.Environment != "" {
 		a.TargetTrust, err = s.opt.Trust.Lines(In(s.Source, s.Environment))
@@ -155,7 +156,6 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 	if err != nil {
 		return err
 	}
-	m.Applications[s.Name] = a
 	settings := slices.Collect(maps.Values(s.Target))
 	if p, err := s.trustedPreferences(); err == nil {
 		settings = slices.AppendSeq(settings, maps.Values(p.All()))
@@ -164,7 +164,24 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 	if app, _ := s.manager.App(s.Name); app.Graph != nil {
 		places = secrets.Stored(&model.Application{Graph: app.Graph, Instances: app.Instances})
 	}
-	values, err := s.secrets().Export(places, settings)
-	maps.Copy(m.Secrets, values)
+	shared, err := secrets.NewResolver(s.Source, s.opt.Trust, s.opt.Secret).Export(places, settings)
+	scope := s.Current().Secrets()
+	own, failed := scope.Own.Names()
+	if err = cmp.Or(err, failed); err != nil {
+		return err
+	}
+	a.Secrets = map[string][]byte{}
+	for _, name := range own {
+		value, err := scope.Value(name)
+		if err != nil {
+			return err
+		}
+		a.Secrets[name] = []byte(value)
+		delete(shared, name)
+	}
+	revisions, err := scope.Revisions()
+	a.Revisions = manager.Revisions(revisions).Only(slices.AppendSeq(own, maps.Keys(shared)))
+	m.Applications[s.Name] = a
+	maps.Copy(m.Secrets, shared)
 	return err
 }

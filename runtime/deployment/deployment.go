@@ -64,7 +64,7 @@ type Options struct {
 	Beat time.Duration
 	// Grace is how long recipes may make no progress when everything is undeployed; removal.Grace when zero.
 	Grace time.Duration
-	// Secret returns the value of ${secret:NAME}; nil if there is no store of secrets.
+	// Secret returns the shared value of ${secret:NAME}, for an application without its own; nil for none.
 	Secret func(name string) (string, error)
 	// Trust stores what folders may use of this host. Without a store, such uses are refused.
 	Trust   trust.Store
@@ -281,7 +281,10 @@ func (s *Running) openManager(ctx context.Context) error {
 		Dir: s.path("manager"), Domain: s.Domain, Targets: targets, Limits: limits,
 		Agent:      func(app string) map[string]string { return s.about(app).agentSettings(beat) },
 		CheckEvery: beat, Boot: cmp.Or(s.Platform().BootTimeout, firstMessage), Invite: s.inviter(ctx, managed),
-		Output: s.printed, Secret: s.opt.Secret, Reports: s.opt.Reports,
+		Output: s.printed, Reports: s.opt.Reports,
+		Secret: func(app, name string) (string, error) {
+			return s.about(app).Current().machineSecrets(s.opt.Secret)(name)
+		},
 		Origin: func(m manager.Machine) target.Origin {
 			f := s.Current()
 			return f.origin(target.For(f.Target, m.Path, m.Component))
@@ -382,6 +385,7 @@ func (s *Running) Status() api.Status {
 		st.Instances[n].Outlook = outlooks[i.Path]
 	}
 	st.SetEndpoint()
+	s.Current().markChangedSecrets(st.Instances, app)
 	s.Current().Releases().AddTo(&st, app)
 	return st
 }

@@ -84,7 +84,7 @@ func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Stat
 		maps.Copy(own.Properties, model.WithDockerNames(i.Data))
 		maps.Copy(own.Properties, described)
 	}
-	properties, err := platform.ResolveSecrets(here.Properties(own, nil))
+	properties, err := f.resolve(here.Properties(own, nil))
 	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}
 	return target.Spec{Key: key, Origin: f.origin(target.For(f.Target, st.Path, st.Component)), ID: st.MachineID, Component: st.Component, Properties: properties}, err
 }

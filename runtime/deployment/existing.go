@@ -22,7 +22,7 @@ func (f Record) labelled(ctx context.Context, here platform.Provider, domain str
 	var all []platform.Machine
 	silent := target.Unanswered{}
 	for _, properties := range here.Targets() {
-		properties, err := platform.ResolveSecrets(properties)
+		properties, err := f.resolve(properties)
 		if err != nil {
 			return nil, err
 		}

@@ -10,7 +10,6 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -29,7 +28,7 @@ func (s *Running) machines() (list []faults.Machine, err error) {
 		app, _ := s.manager.App(a.Name)
 		for _, st := range app.Statuses {
 			if st.Machine && st.State != lifecycle.NotDeployed && st.MachineID != "" {
-				properties, err := platform.ResolveSecrets(s.provider.Properties(machineOf(st), s.opt.Agent))
+				properties, err := s.Current().resolve(s.provider.Properties(machineOf(st), s.opt.Agent))
 				if err != nil {
 					return nil, err
 				}

@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -101,6 +102,9 @@ func (s *Running) createFrom(ctx context.Context, t *template.Template, descript
 	defer s.releases.Unlock()
 	f := s.Current()
 	t, err := f.completed(t, s.Source)
+	if err == nil {
+		t, err = f.withRevisions(t, &release.Choice{})
+	}
 	if err != nil {
 		return err
 	}
@@ -164,7 +168,8 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 		return path != "" && i.Name != root && !exists["/"+i.Name]
 	})
 	stored := f.storedSecrets(t.App)
-	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source), secrets.Uses(stored))}
+	granted := s.Current().grantedSecrets()
+	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source, granted), secrets.Uses(stored, granted...))}
 	_, c.Blockers = f.previewExpiry(time.Now())
 	if estimator, is := s.provider.(platform.Estimator); is {
 		e, err := estimator.Estimate(ctx, s.Source, t, func(path string) bool { return exists[path] })

@@ -106,7 +106,7 @@ func (f Record) leftovers(
 	}
 	var list []Orphan
 	for _, p := range here.Targets() {
-		p, err := platform.ResolveSecrets(p)
+		p, err := f.resolve(p)
 		if err != nil {
 			return nil, err
 		}

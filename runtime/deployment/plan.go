@@ -62,6 +62,7 @@ type Plan struct {
 	name, environment string
 	untrusted         []trust.Use
 	secrets, unused   []string
+	missing           []string        // the secrets without a value
 	oldAgents         []string        // the machines whose agents are upgraded first
 	version           *api.AppVersion // that it returns to; nil for the files of the user
 	release           release.Choice
@@ -193,8 +194,8 @@ func (f *Record) makePlan(
 ) (Plan, error) {
 	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
 	c.named = asDeployed(t, app)
-	stored := f.storedSecrets(t.App)
-	c.Uses = slices.Concat(hostUses(where, t, f.Source), secrets.Uses(stored), f.mailUses(),
+	stored, granted := f.storedSecrets(t.App), f.grantedSecrets()
+	c.Uses = slices.Concat(hostUses(where, t, f.Source, granted), secrets.Uses(stored, granted...), f.mailUses(),
 		sources.Uses(f.Source, t.GitSources))
 	if app.Damaged != "" {
 		return c, i18n.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
@@ -203,7 +204,7 @@ func (f *Record) makePlan(
 	if err := f.checkElements(t.App); err != nil {
 		return c, err
 	}
-	replaced, err := f.replacements(ctx, where, c.named, app)
+	replaced, err := f.replacements(ctx, where, c.named, app, f.wantedRevisions(app, files.Revisions))
 	if err != nil {
 		return c, err
 	}
@@ -276,6 +277,7 @@ func (f *Record) difference(
 	w := want(t, files.Wanted)
 	w.Replace, w.First = replaced, f.handovers(asDeployed(t, app), app)
 	w.Context, w.FixedHosts = f.context(t.Targets)+f.limitsText(), f.Platform().HostsStay
+	w.Revisions = f.wantedRevisions(app, files.Revisions)
 	p := plan.Make(w, deployed.Have(app))
 	if files.Resumes && (p.Conflict != nil || p.Phases != nil) {
 		return plan.Plan{} // the open rollout keeps its own order, stages and machines

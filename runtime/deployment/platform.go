@@ -32,7 +32,7 @@ func (f Record) Platform() platform.Platform { return f.platforms.Find(f.Machine
 func (f Record) ForPlatform() platform.Deployment {
 	return platform.Deployment{
 		Domain: f.Domain, Dir: f.Dir, Target: f.Target, Origin: f.origin(nil), Engine: f.Engine, Recipes: f.Recipes,
-		End: f.removal, Term: f.Takeover.Term,
+		End: f.removal, Term: f.Takeover.Term, Secrets: f.machineSecrets(platform.OwnSecret),
 	}
 }
 
@@ -280,7 +280,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 			}
 			is := func(p platform.Provider, absent bool) bool {
 				spec := target.Spec{Key: s.ForPlatform().Key(a.Name, st), ID: st.MachineID, Component: st.Component}
-				if spec.Properties, err = platform.ResolveSecrets(p.Properties(machineOf(st), nil)); err != nil {
+				if spec.Properties, err = s.Current().resolve(p.Properties(machineOf(st), nil)); err != nil {
 					return false // a manager reports it, and takes no machine for lost then
 				}
 				m, err := p.Handler().Observe(ctx, spec)

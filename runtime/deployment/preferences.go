@@ -75,7 +75,7 @@ func (s *Running) trustedPreferences() (p preferences.Preferences, err error) {
 }
 
 func (s *Running) resolvePreference(text string) (string, error) {
-	value, _, err := secret.Resolve(text, s.opt.Secret)
+	value, _, err := secret.Resolve(text, s.Current().ownSecrets(s.opt.Secret))
 	return value, err
 }
 

@@ -109,7 +109,7 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 func (f Record) previewFor(ctx context.Context, o Options, app api.App, w release.Wanted) (Plan, error) {
 	source, inspected := f.Source, f
 	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
-		f.Source, inspected.Target = o.Draft, maps.Clone(f.Target)
+		f.Source, f.draftOf, inspected.Target = o.Draft, source, maps.Clone(f.Target)
 		for key, value := range f.Target {
 			if file, below := strings.CutPrefix(value, source+"/"); below {
 				inspected.Target[key] = filepath.Join(o.Draft, file)
@@ -141,6 +141,9 @@ func (f *Record) readWanted(w release.Wanted, app api.App) (files release.Choice
 		t, err = f.completed(t, files.Dir)
 	}
 	if err == nil {
+		t, err = f.withRevisions(t, &files)
+	}
+	if err == nil {
 		files.Compare(t, app)
 	}
 	return files, t, err
@@ -148,7 +151,7 @@ func (f *Record) readWanted(w release.Wanted, app api.App) (files release.Choice
 
 // complete adds what a plan needs from the user, and how its files relate to the releases.
 func (f *Record) complete(c *Plan, trusted trust.Store, source string, files release.Choice) (err error) {
-	c.Dir, c.release = files.Dir, files
+	c.Dir, c.release, c.missing = files.Dir, files, f.missingSecrets(c.secrets)
 	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
 		c.Notes = append(slices.Clip(c.Notes), planline.Notef(present.Return(*c.version)))

@@ -33,7 +33,7 @@ func (s *Running) WithFiles(draft string, unadmitted bool) *Running {
 // planning returns the record for plans, see WithFiles.
 func (s *Running) planning() Record {
 	f := s.Current()
-	f.Source, f.unadmitted = cmp.Or(s.draft, f.Source), s.unadmitted
+	f.Source, f.draftOf, f.unadmitted = cmp.Or(s.draft, f.Source), f.Source, s.unadmitted
 	return f
 }
 
@@ -81,6 +81,9 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 		t, err = f.completed(t, files.Dir)
 	}
 	if err == nil {
+		t, err = f.withRevisions(t, &files)
+	}
+	if err == nil {
 		err = s.writeDurations(t.App)
 	}
 	if err != nil {
@@ -109,6 +112,6 @@ func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 // inputsOf returns a digest of everything on this host that a plan depends on.
 func (f *Record) inputsOf(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
 	flags := []bool{files.Restart, files.AtOnce, files.Back, files.Live, f.unadmitted}
-	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q", files.Content, files.Dir, files.Release,
-		app.Name, app.Version, flags, f.context(t.Targets), f.settings()))
+	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q %q %q", files.Content, files.Dir, files.Release,
+		app.Name, app.Version, flags, f.context(t.Targets), f.settings(), files.Revisions, f.grantedSecrets()))
 }

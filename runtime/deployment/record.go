@@ -80,6 +80,8 @@ type Record struct {
 	live       *managerd.Manager      // nil unless this process manages it
 	tracker    *release.Tracker[Plan] // the same
 	unadmitted bool                   // see Options
+	draftOf    string                 // for a plan whose Source is a draft: the folder of the application
+	root       string                 // for a restore, while Dir is not in the root yet
 	retargeted bool                   // for a plan: Target is not the stored one
 }
 

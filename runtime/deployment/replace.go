@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
@@ -21,7 +23,7 @@ import (
 // replacements returns the machines that were created with another image, other ports or other options than the files
 // have, by path.
 func (f *Record) replacements(
-	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App,
+	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, revisions plan.Revisions,
 ) (map[string]plan.Replacement, error) {
 	all := map[string]plan.Replacement{}
 	if !f.Platform().Containers {
@@ -35,8 +37,11 @@ func (f *Record) replacements(
 			!g.IsMachine(g.Component(st.Component)) || now != nil && now.Component != st.Component {
 			continue
 		}
+		secrets := revisions[st.Path]
 		if now == nil { // a rule or a user has added it
 			now = old
+		} else {
+			secrets = manager.RevisionsIn(now.Data)
 		}
 		if shared[st.Component] == nil {
 			shared[st.Component] = f.sharedProperties(where, t, st.Component, nil)
@@ -45,6 +50,7 @@ func (f *Record) replacements(
 		maps.Copy(wanted, now.Data)
 		declared, _ := platform.Description(platform.ModelProperties(g, t.Targets, st.Component))
 		reason := platform.Difference(requested, wanted, platform.DeclaredPackages(declared, now.Data))
+		reason = cmp.Or(reason, plan.ChangedSecrets(manager.RevisionsIn(requested), secrets))
 		if replacer, is := where.(platform.Replacer); is && reason == "" {
 			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)}
 			other, err := replacer.HasOtherImage(ctx, spec)

@@ -63,7 +63,7 @@ func (h Host) Restore(ctx context.Context, archive io.Reader, o RestoreOptions) 
 	if err != nil {
 		return Record{}, nil, api.ErrBadRequest.Errorf("read the backup: %w", err)
 	}
-	r.platforms, r.drivers = h.Platforms, h.Brokers
+	r.platforms, r.drivers, r.root = h.Platforms, h.Brokers, h.Root
 	if err := r.install(ctx); err != nil {
 		for _, undo := range slices.Backward(r.undo) {
 			err = errors.Join(err, undo())
@@ -163,13 +163,32 @@ func (r *restoration) relocate() error {
 }
 
 // addSecrets stores the secrets that this host lacks. Other applications may use those that it has.
-func (r *restoration) addSecrets() error {
-	for _, name := range slices.Sorted(maps.Keys(r.manifest.Secrets)) {
-		value := string(r.manifest.Secrets[name])
-		own, err := r.o.Secrets.Value(name)
+func (r *restoration) addSecrets() error { return r.addMissing(r.o.Secrets, r.manifest.Secrets) }
+
+// addOwnSecrets stores the secrets of an application with their revisions. One that has another value here gets the
+// next revision, so its users are outdated.
+func (r *restoration) addOwnSecrets(f Record, a backup.Application) error {
+	scope, values := secret.Scope{Own: f.Secrets().Own, Fallback: r.o.Secrets}, map[string][]byte{}
+	maps.Copy(values, r.manifest.Secrets)
+	maps.Copy(values, a.Secrets)
+	err := r.addMissing(scope.Own, a.Secrets)
+	for name, value := range values {
+		revision := a.Revisions[name]
+		if here, _ := scope.Value(name); here != string(value) { // addMissing has read it
+			revision++
+		}
+		err = cmp.Or(err, scope.SetRevision(name, revision))
+	}
+	return err
+}
+
+func (r *restoration) addMissing(store secret.Store, values map[string][]byte) error {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		value := string(values[name])
+		own, err := store.Value(name)
 		if errors.Is(err, secret.ErrNone) {
-			if err = r.o.Secrets.Set(name, value); err == nil {
-				r.undo = append(r.undo, func() error { return r.o.Secrets.Remove(name) })
+			if err = store.Set(name, value); err == nil {
+				r.undo = append(r.undo, func() error { return store.Remove(name) })
 			}
 		} else if own != value {
 			r.note("the secret %s keeps the value of this host, which differs from that of the backup", name)
@@ -197,7 +216,7 @@ func (r *restoration) addApplications() error {
 		err = f.Releases().DisableRollback() // later releases may run by now
 		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust))
 		if f.Dir = r.dir; err == nil {
-			err = r.addGenerated(f, a.Generated)
+			err = cmp.Or(r.addGenerated(f, a.Generated), r.addOwnSecrets(f, a))
 		}
 		if err != nil {
 			return err

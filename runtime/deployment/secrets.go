@@ -1,14 +1,25 @@
 package deployment
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/load"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // storedSecrets returns the places of the stored secrets that the deployment needs. Simulated recipes need none.
@@ -21,8 +32,13 @@ func (f *Record) storedSecrets(app *model.Application) []model.SecretUse {
 
 // secretUsesAnywhere returns the uses of secrets in the values of the application in a folder, on this host and in all
 // its environments, each once. They share one permission.
-func secretUsesAnywhere(t *template.Template, dir string) (uses []trust.Use) {
-	for _, name := range append([]string{""}, environment.List(dir)...) {
+func secretUsesAnywhere(t *template.Template, dir string) []trust.Use {
+	return secretUsesIn(t, dir, append([]string{""}, environment.List(dir)...))
+}
+
+// secretUsesIn is secretUsesAnywhere for some environments.
+func secretUsesIn(t *template.Template, dir string, environments []string) (uses []trust.Use) {
+	for _, name := range environments {
 		there, err := inEnvironment(t, dir, name)
 		if err != nil { // its plan reports that
 			continue
@@ -43,6 +59,109 @@ func (f Record) Generated() *secrets.Generated {
 	return secrets.NewGenerated(dir, func(app string) string { return readableName(app, f.Domain, app) })
 }
 
+// Owner identifies an application in an environment, before, while and after it is deployed.
+type Owner struct {
+	Root         string // see Root
+	Name, Source string
+	Environment  string // "" for the lab
+}
+
+// OwnerOf returns the owner for the files in a folder.
+func OwnerOf(root, dir, environment string) (Owner, error) {
+	name := load.Dir(os.DirFS(cmp.Or(dir, ".")), load.Options{}, nil).App.Descriptor.Name
+	if name == "" || dir == "" {
+		return Owner{}, api.ErrFiles.Errorf("%s has no application; name the folder of one with --site", dir)
+	}
+	source, err := absolute(dir)
+	return Owner{root, name, source, environment}, err
+}
+
+// Owner returns the owner of the secrets of the application.
+func (f Record) Owner() Owner {
+	return Owner{cmp.Or(f.root, f.OnHost().Root), f.Name, cmp.Or(f.draftOf, f.Source), f.Environment}
+}
+
+// Secrets returns the secrets of the owner, in front of those of the account.
+func (o Owner) Secrets() secret.Scope {
+	dir := filepath.Join(filepath.Dir(o.Root), "application-secrets")
+	id := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Name, o.Source, o.Environment))
+	shared, _ := secret.Own(os.Getenv) // without a home there are none
+	own := secret.Store{Dir: filepath.Join(dir, fmt.Sprintf("%x", id[:16])), Key: dir + ".key"}
+	return secret.Scope{Own: own, Fallback: shared}
+}
+
+// Trust returns the permissions that count in the environment.
+func (o Owner) Trust() trust.Store {
+	store := TrustIn(o.Root)
+	store.Environment = o.Environment
+	return store
+}
+
+// Secrets returns the secrets of the application.
+func (f Record) Secrets() secret.Scope { return f.Owner().Secrets() }
+
+// ownSecrets returns what reads a secret of the application, otherwise a shared one. shared may be nil.
+func (f Record) ownSecrets(shared platform.Secrets) platform.Secrets {
+	return func(name string) (string, error) {
+		if own := f.Secrets().Own; shared == nil || own.Has(name) {
+			return own.Value(name)
+		}
+		return shared(name)
+	}
+}
+
+// machineSecrets is ownSecrets for the properties of machines. The secrets of the targets are those of the first
+// application, because all applications of a deployment share its targets.
+func (f Record) machineSecrets(shared platform.Secrets) platform.Secrets {
+	return func(name string) (string, error) {
+		of := f
+		if f.Stored.Source != "" && slices.Contains(f.targetSecrets(), name) {
+			of.Application, of.draftOf = f.Stored.Application, ""
+		}
+		return of.ownSecrets(shared)(name)
+	}
+}
+
+// resolve returns the properties of a machine with their secrets, see platform.Secrets.Resolve.
+func (f Record) resolve(properties map[string]string) (map[string]string, error) {
+	return f.machineSecrets(platform.OwnSecret).Resolve(properties)
+}
+
+// missingSecrets returns those of some names that have no value.
+func (f Record) missingSecrets(names []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, err := f.machineSecrets(platform.OwnSecret)(name)
+		return !errors.Is(err, secret.ErrNone) // applying the plan reports other errors
+	})
+}
+
+// grantedSecrets returns the own secrets that the model may use without a permission. Those of the manager are left
+// out, so that an author cannot send the key of a cloud to a machine.
+func (f Record) grantedSecrets() []string {
+	names, _ := f.Secrets().Own.Names() // then none is granted
+	if len(names) == 0 {
+		return nil
+	}
+	p, err := preferences.Read(f.Owner().Source)
+	if err != nil {
+		return nil
+	}
+	ofManager := slices.Concat(f.targetSecrets(), secret.NamesIn(slices.AppendSeq(os.Environ(), maps.Values(p.All()))...))
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofManager, name) })
+}
+
+// removeSecrets deletes the secrets that go with the data of an application. A lab keeps those of the user. Those of
+// the targets stay too, because the search for leftovers needs them.
+func (f Record) removeSecrets(app string) error {
+	if err := f.Generated().Remove(app); err != nil || f.Environment == "" {
+		return err
+	}
+	return f.Secrets().Clear(f.targetSecrets())
+}
+
 func (s *Running) secrets() secrets.Resolver {
-	return secrets.NewResolver(s.Source, s.opt.Trust, s.opt.Secret)
+	f := s.Current()
+	r := secrets.NewResolver(s.Source, s.opt.Trust, f.machineSecrets(s.opt.Secret))
+	r.Granted, r.Environment = f.grantedSecrets(), f.Environment
+	return r
 }

@@ -21,6 +21,7 @@ func (f Record) StoredStatus() (api.Status, error) {
 	if app.Graph != nil {
 		st.Instances = f.instances(app.Graph, app.Statuses)
 		st.Rules, st.Alarms = app.Automation.Rules, app.Automation.AlarmWords()
+		f.markChangedSecrets(st.Instances, app)
 		f.Releases().AddTo(&st, app)
 	}
 	return st, err

@@ -15,6 +15,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -87,18 +88,19 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 
 // hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it
 // if the user wants recipes to run here, where they can do anything.
-func hostUses(p platform.Provider, t *template.Template, source string) []trust.Use {
+func hostUses(p platform.Provider, t *template.Template, source string, granted []string) []trust.Use {
 	user, is := p.(platform.HostUser)
 	if !is {
 		return nil
 	}
 	return platform.Uses(t.App, t.Targets, func(properties map[string]string, where func(string) string) []trust.Use {
-		return user.Uses(outsideProject(properties, source), where)
+		return user.Uses(secrets.WithoutGranted(outsideProject(properties, source), granted), where)
 	})
 }
 
-// Uses returns how the application in a folder would use this host, on any platform. It changes nothing.
-func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
+// Uses returns how the application in a folder would use this host, on any platform, in some environments or by
+// default in all. It changes nothing.
+func (h Host) Uses(dir string, environments ...string) (folder string, uses []trust.Use, err error) {
 	t, err := template.Read(dir)
 	if err != nil {
 		return "", nil, err
@@ -109,11 +111,14 @@ func (h Host) Uses(dir string) (folder string, uses []trust.Use, err error) {
 	}
 	for _, p := range h.Platforms {
 		provider := p.Open(platform.Deployment{Recipes: Run})
-		uses = append(uses, hostUses(provider, t, folder)...)
+		uses = append(uses, hostUses(provider, t, folder, nil)...)
 		provider.Close()
 	}
 	uses = append(uses, sources.Uses(dir, t.GitSources)...)
-	return folder, slices.Concat(uses, secretUsesAnywhere(t, dir), preferenceUses(dir)), err
+	if environments == nil {
+		uses = append(uses, secretUsesAnywhere(t, dir)...)
+	}
+	return folder, slices.Concat(uses, secretUsesIn(t, dir, environments), preferenceUses(dir)), err
 }
 
 // Trust stores that the user allows uses of this host, as far as a plan has them.
@@ -125,7 +130,8 @@ func (s *Running) Trust(c Plan, allowed []trust.Use) error {
 	})
 	if t, err := template.Read(s.Source); err == nil { // otherwise the plan is that of other files
 		// A deployment in another environment may need them for its next machine.
-		elsewhere, err := s.secrets().Allowed(secretUsesAnywhere(t, s.Source))
+		everywhere := secrets.NewResolver(s.Source, trust.Store{Dir: s.opt.Trust.Dir}, nil)
+		elsewhere, err := everywhere.Allowed(secretUsesAnywhere(t, s.Source))
 		if err != nil {
 			return err
 		}
@@ -162,6 +168,7 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	var uses []trust.Use
 	if user, is := s.provider.(platform.HostUser); is {
 		asked := outsideProject(withoutAddress(platform.ModelKeys(own), m.Below), s.about(m.App).Source)
+		asked = secrets.WithoutGranted(asked, s.Current().grantedSecrets())
 		uses = user.Uses(asked, func(string) string { return m.Path })
 	}
 	missing, err := s.opt.Trust.Missing(s.Source, uses)

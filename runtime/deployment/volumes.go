@@ -106,7 +106,7 @@ func (f *Record) volumeProperties(
 	}
 	properties := where.Properties(m, nil)
 	if !f.platforms.ForTarget(properties).ModelTarget {
-		return platform.ResolveSecrets(properties)
+		return f.resolve(properties)
 	}
 	all := platform.ModelKeys(template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties())
 	maps.Copy(all, properties)

@@ -404,6 +404,9 @@ func (m *Manager) markCopy(a *app, top int32, of string) {
 func (a *app) replica(i int32) *model.Instance {
 	n := &a.nodes[i]
 	d := &model.Instance{Name: n.decl.Name, Component: n.decl.Component, Channels: n.decl.Channels}
+	if revisions := n.decl.Data[RevisionsKey]; revisions != "" {
+		d.Data = map[string]string{RevisionsKey: revisions}
+	}
 	for _, o := range n.decl.Overrides {
 		if !slices.Contains(n.drawn, o.Name) {
 			d.Overrides = append(d.Overrides, o)

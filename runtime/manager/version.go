@@ -46,7 +46,12 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 		vs.known[i.Component] = v
 	}
 	if v.Values != 0 {
-		v.Values = checksum(message.ValuesOf(vs.graph, path, find).Digest())
+		values := message.ValuesOf(vs.graph, path, find)
+		digest := values.Digest()
+		if i.Data[RevisionsKey] != "" {
+			digest += RevisionsIn(i.Data).usedBy(values.Own, values.Machine).String()
+		}
+		v.Values = checksum(digest)
 	}
 	if data := model.WithDockerNames(i.Data); len(data) > 0 {
 		for _, key := range slices.Sorted(maps.Keys(data)) {

@@ -41,7 +41,7 @@ type machineWorkers struct {
 	agent   func(app string) map[string]string // nil for no settings
 	invite  func(target.Key) (string, error)   // see Config
 	seed    []byte                             // to derive passwords from
-	secret  func(name string) (string, error)
+	secret  func(app, name string) (string, error)
 	permit  func(m manager.Machine) (map[string]string, error) // see Config; nil permits everything
 	origin  func(m manager.Machine) target.Origin              // see Config; nil for none
 	scripts func(m manager.Machine) string                     // returns the folder of a target's scripts; "" for none
@@ -232,10 +232,14 @@ func (w *machineWorkers) spec(m manager.Machine) (handler target.Handler, spec t
 	if w.permit != nil {
 		spec.Properties, _ = w.permit(m) // a refused property does not prevent a query or a termination
 	}
+	var lookup func(name string) (string, error)
+	if w.secret != nil {
+		lookup = func(name string) (string, error) { return w.secret(m.App, name) }
+	}
 	spec.References = map[string]string{}
 	for key, value := range spec.Properties {
 		var found []string
-		if spec.Properties[key], found, err = secret.Resolve(value, w.secret); err != nil {
+		if spec.Properties[key], found, err = secret.Resolve(value, lookup); err != nil {
 			return nil, spec, nil, i18n.Errorf("read the property %s of the target %s: %w", key, m.Target, err)
 		}
 		if len(found) > 0 {

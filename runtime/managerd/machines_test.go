@@ -293,7 +293,7 @@ func TestMachineThatIsDeletedDuringItsRestartIsReported(t *testing.T) {
 
 func TestNobodyRepeatsASecret(t *testing.T) { // TG-161
 	within(t, fake.Script{}, func(ctx context.Context, b *bench, _ *fake.Infra) {
-		b.secret = func(string) (string, error) { return `hunter2 "x"`, nil }
+		b.secret = func(_, _ string) (string, error) { return `hunter2 "x"`, nil }
 		m := vm("/a", 1)
 		m.Properties["wait.creating"] = "${secret:wrong}"
 		b.create(ctx, m)
@@ -433,7 +433,7 @@ func TestConsoleOfASilentMachine(t *testing.T) {
 			reads.Add(1)
 			return "1\n2\n3\r\n\n4\n5\n\x1b]0;title\a\x1b[1;31mFAILED\x1b[0m\tapt\xff\x07\n" + "key hunter2\n \n", nil
 		}
-		b.secret = func(string) (string, error) { return "hunter2", nil }
+		b.secret = func(_, _ string) (string, error) { return "hunter2", nil }
 		b.missed.Store(true)
 		m := vm("/a", 1)
 		m.Properties["fake.image"] = "${secret:image}"

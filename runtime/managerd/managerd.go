@@ -47,7 +47,7 @@ type Config struct {
 	// When nil, machines get their user data.
 	Invite func(key target.Key) (string, error)
 	// Secret returns the value of ${secret:name} in the properties of targets. When nil, there are no secrets.
-	Secret func(name string) (string, error)
+	Secret func(app, name string) (string, error)
 	// InstanceSecret returns the value of a reference in the variables of an application. uses are all its places, at
 	// least one. Calls are sequential. When nil, there are no such secrets.
 	InstanceSecret func(app string, uses []model.SecretUse) (string, error)

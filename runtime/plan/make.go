@@ -28,7 +28,7 @@ func Make(want Want, have Have) Plan {
 	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
 	want.phased = len(lines) > 0 && !want.Live || want.AtOnce || len(want.Replace)+len(want.First) > 0 ||
 		slices.ContainsFunc(have.Statuses, unfinished)
-	want.Restart = want.Restart || want.phased
+	want.Restart = want.Restart || want.phased || secretsNeedRestart(want, have)
 	if !want.Restart && !want.App.Rollout && !slices.ContainsFunc(have.Statuses, isService) {
 		return compare(want, have).inWaves()
 	}
@@ -207,10 +207,11 @@ func (m *maker) level(above string, parent *model.Component, have, want, files [
 			m.gone = append(m.gone, gone{path, "added while the application ran; the new graph does not allow it at this place", old, parent})
 		case now == nil && original != nil:
 			m.kept = append(m.kept, path)
-			m.both(path, parent, old, asCopy(original, old), cmp.Or(filed[original.Name], there[original.Name]))
+			now = m.want.Revisions.inTree(path, asCopy(original, old))
+			m.both(path, parent, old, now, cmp.Or(filed[original.Name], there[original.Name]))
 		case now == nil:
 			m.kept = append(m.kept, path)
-			m.revalue(path, old, m.withoutFormerPorts(old))
+			m.revalue(path, old, m.want.Revisions.in(path, m.withoutFormerPorts(old)))
 			m.level(path, g.Component(old.Component), old.Children, nil, nil)
 		default:
 			m.both(path, parent, old, now, said)
@@ -344,6 +345,9 @@ func otherData(old, now *model.Instance) i18n.Text {
 	before, after := model.WithDockerNames(old.Data), model.WithDockerNames(now.Data)
 	if maps.Equal(before, after) {
 		return ""
+	}
+	if changed := ChangedSecrets(manager.RevisionsIn(before), manager.RevisionsIn(after)); changed != "" {
+		return changed
 	}
 	return difference("the data %s", namedLike(before, now.Data, old.Data), namedLike(after, now.Data, old.Data))
 }

@@ -2,7 +2,6 @@ package platform
 
 import (
 	"context"
-	"os"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -20,19 +19,20 @@ type Check struct {
 	Properties  map[string]string
 	// Named is set if the user named the environment. Only then secrets are read, because the files may be those of
 	// others. Quotas and warnings count then too.
-	Named bool
+	Named   bool
+	Secrets Secrets
 }
 
 // Check checks whether the machines of an environment can be created, and returns where they are. For this host, the
 // environment is "" and has no targets.
 func (p Platform) Check(
-	ctx context.Context, environment string, targets map[string]string, named bool,
+	ctx context.Context, environment string, targets map[string]string, named bool, secrets Secrets,
 ) (where i18n.Text, needs []api.Requirement) {
-	provider := p.Open(Deployment{Target: targets})
+	provider := p.Open(Deployment{Target: targets, Secrets: secrets})
 	defer provider.Close()
 	var places []i18n.Text
 	for element, properties := range target.Each(targets) {
-		place, more := provider.Check(ctx, Check{environment, element, properties, named})
+		place, more := provider.Check(ctx, Check{environment, element, properties, named, secrets})
 		if needs = append(needs, more...); !slices.Contains(places, place) {
 			places = append(places, place)
 		}
@@ -53,7 +53,7 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 			return need
 		}
 	}
-	known, err := ResolveSecrets(c.Properties)
+	known, err := c.Secrets.Resolve(c.Properties)
 	if err == nil {
 		err = probe(known)
 	}
@@ -65,16 +65,15 @@ func (c Check) Probe(place i18n.Text, probe func(properties map[string]string) e
 
 // CheckTargets checks whether this program supports each target of a model, and whether its secrets and variables
 // exist.
-func (r Registry) CheckTargets(targets []template.Target, env func(string) (string, bool)) (needs []api.Requirement) {
-	var known []string
-	if store, err := secret.Own(os.Getenv); err == nil {
-		known, _ = store.Names() // unreadable secrets count as missing
-	}
+func (r Registry) CheckTargets(
+	targets []template.Target, env func(string) (string, bool), secrets Secrets,
+) (needs []api.Requirement) {
+	exists := func(name string) bool { _, err := secrets.Value(name); return err == nil }
 	for _, t := range targets {
 		properties := t.Properties()
 		n := api.Requirement{Name: i18n.Textf("%s %s", t.Component, t.ID), Found: i18n.Textf("handler %s", HandlerOf(properties))}
 		for _, r := range secret.References(t.Text) {
-			if r.Kind == secret.Kept && !slices.Contains(known, r.Name) {
+			if r.Kind == secret.Kept && !exists(r.Name) {
 				n.Problem, n.Fix = i18n.Textf("the secret %s does not exist", r.Name), i18n.Textf("run: roboconf secret set %s", r.Name)
 			}
 			if _, set := env(r.Name); r.Kind == secret.Variable && !set {

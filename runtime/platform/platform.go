@@ -83,6 +83,7 @@ type Deployment struct {
 	Engine  string            // the result of Platform.FindEngine
 	Recipes string            // Run or Simulated
 	Term    target.Term       // of its manager
+	Secrets Secrets
 
 	Progress func(i18n.Text) // may be nil
 	// End returns when the manager removes the machines of a target; zero for never. It may be nil.

@@ -16,13 +16,24 @@ func OwnSecret(name string) (string, error) {
 	return store.Value(name)
 }
 
-// ResolveSecrets returns the properties of a target of an environment with the values of their secrets, for calls to
+// Secrets returns the value of ${secret:NAME} for a deployment. nil stands for OwnSecret.
+type Secrets func(name string) (string, error)
+
+// Value returns a secret.
+func (s Secrets) Value(name string) (string, error) {
+	if s == nil {
+		return OwnSecret(name)
+	}
+	return s(name)
+}
+
+// Resolve returns the properties of a target of an environment with the values of their secrets, for calls to
 // its handler that no manager makes. It may run commands of the target, so a user must have named the
 // environment.
-func ResolveSecrets(properties map[string]string) (map[string]string, error) {
+func (s Secrets) Resolve(properties map[string]string) (map[string]string, error) {
 	all := make(map[string]string, len(properties))
 	for key, value := range properties {
-		known, _, err := secret.Resolve(value, OwnSecret)
+		known, _, err := secret.Resolve(value, s.Value)
 		if err != nil {
 			return nil, i18n.Errorf("read the property %s of the target: %w", key, err)
 		}

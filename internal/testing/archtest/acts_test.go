@@ -65,6 +65,7 @@ var wiring = []string{
 	"Host.Find", "Host.Identify", "Host.List", "Host.Uses", "In", "Options.Host", "Record.Reference", "Root",
 	"SplitReference", "TrustIn", "ClusterDomain",
 	"CheckKubeconfigs", "KubeconfigUses", "TargetUses", // the command itself reads the kubeconfig to reach a pod
+	"OwnerOf", "Owner.Secrets", // the command itself fetches the prices of a cloud
 	"ReadBuilt", "ReadTemplate", // they only read the files of a folder
 	"LockPath", "Planned", "ProjectOf", "Record.ForPlatform", // a build finds its project, its engine and its result
 }

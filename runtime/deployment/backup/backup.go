@@ -57,6 +57,9 @@ type Manifest struct {
 // Application is what the host of a manager keeps for one application.
 type Application struct {
 	Generated []Secret `json:"generated,omitempty"`
+	// Secrets has those that were set for the application, Revisions the revisions of these and of its shared ones.
+	Secrets   map[string][]byte `json:"secrets,omitempty"`
+	Revisions map[string]int    `json:"revisions,omitempty"`
 	// Trust and TargetTrust have the digests of the lines that may use the host, of the model and of the targets.
 	Trust       []string `json:"trust,omitempty"`
 	TargetTrust []string `json:"targetTrust,omitempty"`

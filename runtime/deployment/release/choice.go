@@ -29,12 +29,13 @@ type Wanted struct {
 // Choice says how the files of a plan relate to the releases.
 type Choice struct {
 	Wanted
-	Kept    List
-	Target  *Release // that it returns to; nil for the files of the user
-	Dir     string
-	Content string // see contentOf
-	Same    bool   // the current release has these files
-	Resumes bool   // the open rollout does all that the plan would do
+	Kept      List
+	Target    *Release // that it returns to; nil for the files of the user
+	Dir       string
+	Content   string            // see contentOf
+	Same      bool              // the current release has these files
+	Revisions manager.Revisions // of the secrets, for this plan
+	Resumes   bool              // the open rollout does all that the plan would do
 }
 
 // Choose finds the wanted files; source has those of the user.

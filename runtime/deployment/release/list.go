@@ -44,6 +44,8 @@ type Release struct {
 	Older map[string]int `json:"older,omitempty"`
 	// Unproven are the instances without a version that got new files, but no restart.
 	Unproven []string `json:"unproven,omitempty"`
+	// Revisions are those that the secrets of its instances had when it began.
+	Revisions manager.Revisions `json:"revisions,omitempty"`
 }
 
 func (r Release) sameFiles(other Release) bool {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -177,7 +179,10 @@ func (s *Store) next(c Change) (Release, error) {
 	last := c.Kept.Current()
 	r := Release{Content: c.Content, Folder: strconv.Itoa(last.Number + 1), Undoes: c.undoes, Older: map[string]int{}}
 	r.Number, r.Applied, r.By, r.Version = last.Number+1, time.Now(), c.By, c.Template.Version
-	r.Foreign = c.Foreign
+	r.Foreign, r.Revisions = c.Foreign, manager.Revisions{}
+	for _, own := range plan.RevisionsOf(c.Template.App.Instances) {
+		maps.Copy(r.Revisions, own)
+	}
 	if c.Before.Name != "" {
 		r.First = c.Before.Rollout.ID + 1
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
@@ -31,11 +32,14 @@ func useOf(u model.SecretUse) trust.Use {
 }
 
 // Uses returns one use for each secret of each instance. It names the variable that is the secret, if there is one,
-// and not a URL that contains it.
-func Uses(places []model.SecretUse) (uses []trust.Use) {
+// and not a URL that contains it. Granted secrets have none.
+func Uses(places []model.SecretUse, granted ...string) (uses []trust.Use) {
 	type key struct{ path, name string }
 	chosen := map[key]int{}
 	for _, u := range places {
+		if slices.Contains(granted, u.Ref.Name) {
+			continue
+		}
 		k := key{u.Path, u.Ref.Name}
 		if at, seen := chosen[k]; !seen {
 			chosen[k], uses = len(uses), append(uses, useOf(u))
@@ -79,17 +83,20 @@ func Needed(p platform.Provider, t *template.Template, inValues []model.SecretUs
 
 // Resolver gives the application in one folder the secrets that the user has stored.
 //
-// Invariant: a secret that only the model names is returned only if the user has allowed it for that folder. Each call
-// reads the permissions again, because an operation or a command can add an instance without a plan.
+// Invariant: a secret that only the model names is returned only if it is granted, or allowed for that folder. Each
+// call reads the permissions again, because an operation or a command can add an instance without a plan.
 type Resolver struct {
 	source string
 	trust  trust.Store
 	lookup func(name string) (string, error)
+
+	Granted     []string // the names that need no permission, because they were set for the application
+	Environment string   // for advised commands
 }
 
 // NewResolver returns the resolver for the folder of an application. lookup is nil if there is no store of secrets.
 func NewResolver(source string, trusted trust.Store, lookup func(name string) (string, error)) Resolver {
-	return Resolver{source, trusted, lookup}
+	return Resolver{source: source, trust: trusted, lookup: lookup}
 }
 
 // Value returns the value of a reference with these places. One of them must be allowed.
@@ -105,7 +112,7 @@ func (r Resolver) Value(places []model.SecretUse) (string, error) {
 	switch missing, err := r.trust.Missing(r.source, uses); {
 	case err != nil:
 		return "", err
-	case len(missing) == len(uses):
+	case len(missing) == len(uses) && !slices.Contains(r.Granted, places[0].Ref.Name):
 		return "", &trust.Needed{Folder: r.source, Uses: Uses(places)}
 	case r.lookup == nil:
 		return "", i18n.Errorf("there is no store of secrets")
@@ -133,7 +140,10 @@ func (r Resolver) Check(names []string) error {
 		}
 	}
 	if len(missing) > 0 {
-		const command = "\n  roboconf secret set "
+		command := "\n  roboconf secret set "
+		if r.Environment != "" {
+			command += shellword.Join("--at", r.Environment) + " "
+		}
 		return api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
 			"its machines need secrets that are not kept here; give them first:%s", command+strings.Join(missing, command))
 	}
@@ -151,10 +161,8 @@ func (r Resolver) Export(places []model.SecretUse, settings []string) (map[strin
 			names[u.Ref.Name] = true
 		}
 	}
-	for _, ref := range secret.References(strings.Join(settings, "\n")) {
-		if ref.Kind == secret.Kept {
-			names[ref.Name] = true
-		}
+	for _, name := range secret.NamesIn(settings...) {
+		names[name] = true
 	}
 	values := map[string][]byte{}
 	for _, name := range slices.Sorted(maps.Keys(names)) {

@@ -111,7 +111,8 @@ holds) # says what the account has besides programs and copies
 	any() { find "$@" -type f ! -name '*lock' 2>/dev/null | head -n 1; }
 	echo "deployments=$(any "$state/sites" -name site.json)"
 	echo "generated=$(any "$state/generated")"
-	echo "secrets=$(any "${XDG_CONFIG_HOME:-$HOME/.config}/roboconf/secrets" "$state/trusted")"
+	shared=${XDG_CONFIG_HOME:-$HOME/.config}/roboconf/secrets
+	echo "secrets=$(any "$shared" "$state/application-secrets" "$state/trusted" ! -path '*/.revisions-*')"
 	;;
 run) # NAME USER ARGUMENTS...: runs installed programs for a user
 	roboconf=$root/$1/roboconf

@@ -45,7 +45,7 @@ func (a Application) quoteProposal(
 			keys[s.Key] = s.Value
 		}
 	}
-	keys, err := a.Resolve(keys)
+	keys, err := a.Resolve("", keys)
 	if err != nil {
 		return quote{handler: k.Handler, err: err}
 	}
@@ -202,7 +202,7 @@ func (a Application) FetchPrices(ctx context.Context, name string) (c Changes, e
 	if err != nil {
 		return c, err
 	}
-	targets, err := a.Resolve(e.Target)
+	targets, err := a.Resolve(name, e.Target)
 	if err != nil {
 		return c, err
 	}

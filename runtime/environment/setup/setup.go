@@ -31,8 +31,8 @@ type Application struct {
 	Secrets  Secrets
 	// Open returns a new handler by its name; nil if there is none. Its method Close is called, if it has one.
 	Open func(handler string) target.Proposer
-	// Resolve replaces the references in the properties of a target.
-	Resolve func(properties map[string]string) (map[string]string, error)
+	// Resolve replaces the references in the properties of a target of an environment; "" for a new one.
+	Resolve func(environment string, properties map[string]string) (map[string]string, error)
 	// Machines returns the properties that each machine of the model has with the targets of an environment.
 	Machines func(targets map[string]string) ([]map[string]string, error)
 	// Deployed reports whether the application has a deployment in an environment.

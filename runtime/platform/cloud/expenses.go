@@ -91,7 +91,7 @@ func (c *provider) partsReader(ctx context.Context) func(properties map[string]s
 			return parts
 		}
 		read[kind] = c.machines.Parts(p)
-		resolved, err := platform.ResolveSecrets(p)
+		resolved, err := c.Secrets.Resolve(p)
 		if reader, reads := target.As[target.PartsReader](c.machines, p); reads && err == nil {
 			if parts, err := reader.ReadParts(ctx, resolved); err == nil {
 				read[kind] = parts
@@ -117,7 +117,7 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		if machines[element] == 0 {
 			continue
 		}
-		properties, err := platform.ResolveSecrets(properties)
+		properties, err := c.Secrets.Resolve(properties)
 		if err != nil {
 			return err
 		}

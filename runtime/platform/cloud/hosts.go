@@ -23,7 +23,7 @@ func (c *provider) hostOf(ctx context.Context, s target.Spec) (host target.Spec,
 	if !target.OverSSH(s.Properties) {
 		return s, i18n.Errorf("connect to %s: %w", s.Key.Scope, errJoins)
 	}
-	if s.Properties, err = platform.ResolveSecrets(s.Properties); err != nil {
+	if s.Properties, err = c.Secrets.Resolve(s.Properties); err != nil {
 		return s, err
 	}
 	return c.machines.locate(ctx, s)

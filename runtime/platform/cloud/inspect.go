@@ -79,7 +79,7 @@ func (i *inspection) probe(ctx context.Context) bool {
 			continue
 		}
 		asked[fmt.Sprint(kind)] = true
-		p, err := platform.ResolveSecrets(kind)
+		p, err := i.Secrets.Resolve(kind)
 		if err != nil { // the user is asked for secrets after the plan
 			return false
 		}
@@ -98,7 +98,7 @@ func (i *inspection) probe(ctx context.Context) bool {
 
 // review adds what the machines get of network and firewall.
 func (i *inspection) review(ctx context.Context) {
-	p, err := platform.ResolveSecrets(i.Inspection.Properties)
+	p, err := i.Secrets.Resolve(i.Inspection.Properties)
 	reviewer, reviews := target.As[target.Reviewer](i.machines, p)
 	if err != nil || !reviews || len(i.paths) == 0 {
 		return

@@ -11,7 +11,6 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
-	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -83,7 +82,7 @@ func (c *provider) inClouds(ctx context.Context) ([]target.Machine, error) {
 		if !c.Boots(p) { // a host serves one manager at a time
 			continue
 		}
-		p, err := platform.ResolveSecrets(p)
+		p, err := c.Secrets.Resolve(p)
 		if err != nil {
 			return nil, err
 		}

@@ -48,7 +48,7 @@ func (c *provider) AgentSettings(ctx context.Context, s target.Spec) (string, er
 		return "", nil
 	}
 	var err error
-	if s.Properties, err = platform.ResolveSecrets(s.Properties); err != nil {
+	if s.Properties, err = c.Secrets.Resolve(s.Properties); err != nil {
 		return "", err
 	}
 	return c.agentSettings(ctx, s)

@@ -65,7 +65,7 @@ func (p *provider) Close() { p.engine.Close() }
 // Remove removes what the deployment made, except for its volumes.
 func (p *provider) Remove(ctx context.Context) (err error) {
 	for _, properties := range p.Targets() {
-		known, failed := platform.ResolveSecrets(properties)
+		known, failed := p.Secrets.Resolve(properties)
 		if failed == nil { // a push that was refused because the engine is away must not wait for it
 			_, failed = p.engine.Leftovers(ctx, known, p.Domain)
 		}

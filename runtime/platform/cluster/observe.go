@@ -9,7 +9,6 @@ import (
 
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -22,7 +21,7 @@ const (
 
 // spec returns a machine that exists, with the properties that find it.
 func (p *provider) spec(app string, st manager.Status) (target.Spec, error) {
-	properties, err := platform.ResolveSecrets(target.For(p.Target, st.Path, st.Component))
+	properties, err := p.Secrets.Resolve(target.For(p.Target, st.Path, st.Component))
 	return target.Spec{Key: p.Key(app, st), ID: st.MachineID, Component: st.Component, Properties: properties}, err
 }
 

@@ -41,7 +41,7 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 		properties := p.Properties(m, nil)
 		// The user may not have allowed the references in variables yet.
 		maps.DeleteFunc(properties, func(key, _ string) bool { return strings.HasPrefix(key, cluster.VariablePrefix) })
-		properties, err := platform.ResolveSecrets(properties)
+		properties, err := p.Secrets.Resolve(properties)
 		if err != nil { // the user is asked for secrets after the plan
 			return []planline.Line{planline.Notef("warning: the cluster is not checked: %s", err)}, blockers
 		}

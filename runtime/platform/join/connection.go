@@ -173,7 +173,7 @@ func (c *connection) settings(ctx context.Context, token string) (string, error)
 	if err != nil || !target.NetworkOf(h, p).Public {
 		return settings, err
 	}
-	if p, err = platform.ResolveSecrets(p); err != nil {
+	if p, err = c.manager.Secrets.Resolve(p); err != nil {
 		return "", err
 	}
 	seen, err := h.Observe(ctx, target.Spec{Key: key, ID: m.MachineID, Component: m.Component, Properties: p})

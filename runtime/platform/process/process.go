@@ -41,7 +41,7 @@ var _ interface {
 } = provider{}
 
 func open(d platform.Deployment) provider {
-	resolve := func(text string) (string, []string, error) { return secret.Resolve(text, platform.OwnSecret) }
+	resolve := func(text string) (string, []string, error) { return secret.Resolve(text, d.Secrets.Value) }
 	return provider{d, local.New(local.Options{Root: d.MachinesDir(), Resolve: resolve})}
 }
 

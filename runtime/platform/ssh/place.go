@@ -19,7 +19,7 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 	for _, m := range q.Machines {
 		properties := p.Properties(m, nil)
 		if m.MachineID == "" {
-			if resolve(properties, resolved) {
+			if p.resolve(properties, resolved) {
 				wanted.Machines[m.Path] = properties
 			}
 			continue
@@ -54,10 +54,10 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 
 // resolve replaces the secrets in properties, and reports whether the hosts can be asked with them. A password of sudo
 // that the user has not given yet is left out. known has the values so far.
-func resolve(properties, known map[string]string) bool {
+func (p *Provider) resolve(properties, known map[string]string) bool {
 	for key, text := range properties {
 		if _, has := known[text]; !has {
-			one, err := platform.ResolveSecrets(map[string]string{key: text})
+			one, err := p.deployment.Secrets.Resolve(map[string]string{key: text})
 			if err != nil && key != sshtarget.PasswordKey {
 				return false
 			}

@@ -136,7 +136,7 @@ func (p *Provider) Claim(ctx context.Context, s target.Spec) (target.Term, error
 // Tunnel implements Tunneler.
 func (p *Provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.Context) (net.Conn, error)) error {
 	var err error
-	if s.Properties, err = platform.ResolveSecrets(s.Properties); err != nil {
+	if s.Properties, err = p.deployment.Secrets.Resolve(s.Properties); err != nil {
 		return err
 	}
 	return p.machines.Tunnel(ctx, s, dial)
@@ -160,7 +160,7 @@ func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []ap
 // Inspect implements platform.Inspector.
 func (p *Provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
 	properties := maps.Clone(q.Properties)
-	if !resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
+	if !p.resolve(properties, map[string]string{}) { // the user is asked for secrets after the plan
 		return nil, nil
 	}
 	asksPassword := q.Properties[sshtarget.PasswordKey] != "" && properties[sshtarget.PasswordKey] == ""

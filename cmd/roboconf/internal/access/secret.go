@@ -1,62 +1,131 @@
 package access
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
-	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/internal/i18n"
 )
+
+// secretOptions say which secrets a command is about.
+type secretOptions struct {
+	s           cli.Streams
+	h           *reach.Host
+	site, at    string
+	lab, shared bool
+}
 
 // SecretCommand returns roboconf secret.
 func SecretCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "secret",
 		Short: "Store passwords and keys outside of your files",
-		Long: "Stores secrets, encrypted, for your user only. Use ${secret:NAME} in the values of variables, in the properties of\n" +
-			"targets, in the data of instances that are machines, and in ROBOCONF_BROKER_PASSWORD. Except in variables, you can\n" +
-			"also use ${env:NAME}, ${file:PATH} and ${exec:COMMAND}.",
+		Long: "Stores secrets, encrypted. With --at or --lab, a secret belongs to one application in that environment.\n" +
+			"Without them it is shared: the fallback for all your applications on this host. A changed secret\n" +
+			"outdates the instances that get it, and the next up or push restarts them.\n\n" +
+			"Use ${secret:NAME} in the values of variables, in the properties of targets, in the data of instances\n" +
+			"that are machines, and in ROBOCONF_BROKER_PASSWORD. Except in variables, you can also use ${env:NAME},\n" +
+			"${file:PATH} and ${exec:COMMAND}.",
 		Args: cobra.NoArgs,
 	}
+	o := &secretOptions{s: s, h: h}
 	cmd.AddCommand(&cobra.Command{
 		Use: "set NAME", Short: "Store a secret, typed in or read from the standard input", Args: cli.ExactArgs(1),
-		Example: "  roboconf secret set aws\n  pass show aws | roboconf secret set aws",
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := h.ConnectHost(cmd, s)
-			if err != nil {
-				return err
-			}
-			return reach.StoreSecret(cmd.Context(), s, c, args[0])
-		},
+		Example: "  roboconf secret set api --at prod\n  roboconf secret set api --lab\n" +
+			"  pass show aws | roboconf secret set aws",
+		RunE: o.set,
 	}, &cobra.Command{
-		Use: "list", Short: "List the names of secrets, without their values", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := h.ConnectHost(cmd, s)
-			if err != nil {
-				return err
-			}
-			names, err := client.Get(cmd.Context(), c, api.GetSecrets, api.None{})
-			for _, name := range names {
-				fmt.Fprintln(s.Out, name)
-			}
-			return err
-		},
+		Use: "list", Short: "List the names of secrets, without their values", Args: cobra.NoArgs, RunE: o.list,
 	}, &cobra.Command{
-		Use: "remove NAME...", Short: "Delete secrets", Args: cli.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := h.ConnectHost(cmd, s)
-			if err != nil {
-				return err
-			}
-			return client.Post(cmd.Context(), c, api.PostSecretRemoval, api.NamesRequest{Names: args})
-		},
+		Use: "remove NAME...", Short: "Delete secrets", Args: cli.MinimumNArgs(1), RunE: o.remove,
 	})
 	for _, sub := range cmd.Commands() {
-		reach.AddHostFlags(sub, "use the secrets of the host on which the manager of this environment runs")
+		sub.Flags().StringVar(&o.at, "at", "", "use the secrets of the application in this environment")
+		sub.Flags().BoolVar(&o.lab, "lab", false, "use the secrets of the application in its lab")
+		sub.Flags().BoolVar(&o.shared, "shared", false, "with --at, use the shared secrets on the host of its manager")
+		sub.Flags().StringVar(&o.site, "site", "", "with --at or --lab, the application (default: this folder)")
+		appdir.CompleteEnvironments(sub, "at")
 	}
 	cmd.AddCommand(showSecretCommand(s, h))
 	return cmd
+}
+
+func (o *secretOptions) own() bool { return o.lab || o.at != "" && !o.shared }
+
+func (o *secretOptions) dir() string { return cmp.Or(o.site, appdir.Current()) }
+
+func (o *secretOptions) open(cmd *cobra.Command) (x reach.Secrets, err error) {
+	switch {
+	case cmd.Flags().Changed("at") && strings.TrimSpace(o.at) == "":
+		err = i18n.Errorf("--at is empty: name an environment, or leave the flag out for this host")
+	case o.lab && (o.at != "" || o.shared):
+		err = i18n.Errorf("--lab goes with neither --at nor --shared; leave one out")
+	case o.lab || o.at != "":
+		x, err = o.h.SecretsOf(cmd, o.s, o.dir(), o.at)
+	default:
+		x.Client, err = o.h.ConnectLocal(cmd.Context(), "")
+	}
+	if !o.own() {
+		x = x.Shared()
+	}
+	return x, err
+}
+
+func (o *secretOptions) set(cmd *cobra.Command, args []string) error {
+	x, err := o.open(cmd)
+	if err == nil {
+		err = x.Ask(cmd.Context(), o.s, args[0])
+	}
+	if err == nil && o.own() {
+		o.s.Say("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
+	}
+	return err
+}
+
+// list prints the names that an application can refer to, and says which of them are only fallbacks.
+func (o *secretOptions) list(cmd *cobra.Command, _ []string) error {
+	x, err := o.open(cmd)
+	if err != nil {
+		return err
+	}
+	names, fallbacks, err := o.names(cmd, x)
+	for _, name := range slices.Sorted(slices.Values(slices.Concat(names, fallbacks))) {
+		fmt.Fprintln(o.s.Out, name)
+	}
+	if len(fallbacks) > 0 {
+		o.s.Say("shared with other applications and environments: %s", strings.Join(fallbacks, ", "))
+	}
+	return err
+}
+
+func (o *secretOptions) names(cmd *cobra.Command, x reach.Secrets) (names, fallbacks []string, err error) {
+	if names, err = x.Names(cmd.Context()); err == nil && o.own() {
+		fallbacks, err = x.Shared().Names(cmd.Context())
+	}
+	return names, slices.DeleteFunc(fallbacks, func(name string) bool { return slices.Contains(names, name) }), err
+}
+
+func (o *secretOptions) remove(cmd *cobra.Command, args []string) error {
+	x, err := o.open(cmd)
+	if err != nil {
+		return err
+	}
+	_, fallbacks, err := o.names(cmd, x)
+	if err != nil {
+		return err
+	}
+	for _, name := range args {
+		if slices.Contains(fallbacks, name) {
+			return i18n.Errorf("the secret %s is shared, so other environments may use it; to delete it for all, run %s",
+				name, appdir.SelectorOf(o.dir(), o.at).CommandWith("secret remove", "--shared "+name))
+		}
+	}
+	return x.Remove(cmd.Context(), args...)
 }

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"errors"
 	"fmt"
 	"time"
 
@@ -58,9 +59,7 @@ func trustRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				case at == "":
 					err = store.Remove(trust.Folder(dir))
 				default:
-					err = trustAt(cmd, s, h, workspace.ProjectOf(dir), at, func(c *client.Client) error {
-						return client.Post(cmd.Context(), c, api.PostTrustRemoval, api.None{})
-					})
+					err = distrustAt(cmd, s, h, workspace.ProjectOf(dir), at)
 				}
 			}
 			return err
@@ -80,13 +79,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := workspace.ProjectOf(appdir.Of(args))
 			if at != "" {
-				return trustAt(cmd, s, h, dir, at, func(c *client.Client) error {
-					p, err := client.Get(cmd.Context(), c, api.PostTrust, api.None{})
-					if err == nil {
-						writeUses(s, p.Folder, p.Uses)
-					}
-					return err
-				})
+				return trustAt(cmd, s, h, dir, at)
 			}
 			folder, uses, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir)
 			if err != nil {
@@ -101,7 +94,7 @@ func trustAddCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return store.Allow(folder, uses, time.Now())
 		},
 	}
-	cmd.Flags().StringVar(&at, "at", "", "allow the targets of this environment to run commands and read files on the host of its manager")
+	cmd.Flags().StringVar(&at, "at", "", "allow it, and the targets of this environment, on the host of its manager")
 	appdir.CompleteEnvironments(cmd, "at")
 	h.AcceptSite(cmd)
 	return cmd
@@ -117,28 +110,78 @@ func writeUses(s cli.Streams, folder string, uses []trust.Use) {
 	}
 }
 
-// trustAt changes what the targets of an environment may use of the host of its manager, which stores the permission.
-func trustAt(
-	cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string, change func(*client.Client) error,
-) error {
-	e, err := environment.Read(dir, name)
+// trustAt allows the files and the targets of an environment to use the host of its manager.
+func trustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
+	folder, lines, err := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
 	if err != nil {
 		return err
 	}
-	if own := deployment.KubeconfigUses(e.Target); len(own) > 0 &&
-		(e.Manager.IsPod() || reach.ManagerHost(dir, name) == "") {
-		err := h.AskGateway(cmd.Context(), dir, name, change) // this host reads them
-		if err != nil || !e.Manager.IsPod() || len(own) == len(deployment.TargetUses(e.Target)) {
+	var uses []trust.Use
+	err = changeTrust(cmd, s, h, dir, name, len(lines) > 0, func(c *client.Client) error {
+		p, err := client.Get(cmd.Context(), c, api.PostTrust, api.None{})
+		uses = p.Uses
+		return err
+	}, func(c *client.Client) error {
+		return client.Post(cmd.Context(), c, api.PostAllowed, api.AllowRequest{Uses: lines})
+	})
+	if err == nil {
+		writeUses(s, deployment.In(folder, name), append(uses, lines...))
+	}
+	return err
+}
+
+// distrustAt takes back what trustAt allowed.
+func distrustAt(cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string) error {
+	e, _ := environment.Open(dir, name) // changeTrust reports errors
+	// A request may install the pod of a manager, so that is only asked if the files have such lines.
+	_, lines, _ := deployment.Host{Platforms: h.Platforms()}.Uses(dir, name)
+	var hadLines bool
+	var ofTargets error
+	err := changeTrust(cmd, s, h, dir, name, len(lines) > 0 || !e.Manager.IsPod(), func(c *client.Client) error {
+		ofTargets = client.Post(cmd.Context(), c, api.PostTrustRemoval, api.None{})
+		return nil
+	}, func(c *client.Client) (err error) {
+		hadLines, err = client.Get(cmd.Context(), c, api.PostAllowedRemoval, api.None{})
+		return err
+	})
+	if err != nil || hadLines && errors.Is(ofTargets, api.ErrUntrusted) {
+		return err
+	}
+	return ofTargets
+}
+
+// changeTrust calls ofTargets for each host that stores permissions of the targets of an environment. With lines, it
+// calls ofLines for the host of its manager.
+func changeTrust(
+	cmd *cobra.Command, s cli.Streams, h *reach.Host, dir, name string, lines bool,
+	ofTargets, ofLines func(*client.Client) error,
+) error {
+	targets := !lines // with a token, the manager then says that it cannot do that
+	if !reach.UsesLogin(deployment.In(dir, name)) {
+		e, err := environment.Read(dir, name)
+		if err != nil {
 			return err
 		}
+		here := reach.ManagerHost(dir, name) == ""
+		targets = !here || h.Platforms().ForTarget(e.Target).SharesHost // there, authors need a permission
+		if own := deployment.KubeconfigUses(e.Target); len(own) > 0 && (e.Manager.IsPod() || here) {
+			if err := h.AskGateway(cmd.Context(), dir, name, ofTargets); err != nil { // this host reads them
+				return err
+			}
+			targets = e.Manager.IsPod() && len(own) < len(deployment.TargetUses(e.Target))
+		}
+	} else if lines {
+		s.Say("a token leaves the permissions of the targets as they are")
 	}
-	if reach.ManagerHost(dir, name) == "" && !h.Platforms().ForTarget(e.Target).SharesHost { // there, authors need one
-		s.Say("the manager of %s runs on this host: its targets need no permission", name)
+	if !targets && !lines {
 		return nil
 	}
 	d, err := h.ConnectFiles(cmd, s, dir, name)
-	if err != nil {
-		return err
+	if err == nil && targets {
+		err = ofTargets(d.Client)
 	}
-	return change(d.Client)
+	if err == nil && lines {
+		err = ofLines(d.Client)
+	}
+	return err
 }

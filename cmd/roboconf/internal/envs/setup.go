@@ -27,7 +27,14 @@ import (
 func SetupOf(h *reach.Host, dir string, lang diag.Language) setup.Application {
 	return setup.Application{
 		Dir: dir, Language: lang, Now: time.Now, Secrets: ownSecrets{}, Open: h.NewHandler,
-		Resolve:  platform.ResolveSecrets,
+		Resolve: func(name string, properties map[string]string) (map[string]string, error) {
+			var secrets platform.Secrets
+			root, _ := deployment.Root(os.Getenv) // without one, reading a secret says what is wrong
+			if o, err := deployment.OwnerOf(root, dir, name); err == nil && name != "" && root != "" {
+				secrets = o.Secrets().Value
+			}
+			return secrets.Resolve(properties)
+		},
 		Machines: func(targets map[string]string) ([]map[string]string, error) { return machinesOn(h, dir, targets) },
 		Deployed: func(ctx context.Context, name string) (bool, error) { return isDeployedIn(ctx, h, dir, name) },
 		Leftovers: func(ctx context.Context, name string) ([]setup.Leftover, error) {

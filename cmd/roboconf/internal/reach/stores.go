@@ -1,16 +1,11 @@
 package reach
 
 import (
-	"context"
 	"os"
-	"strings"
 
-	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
@@ -39,16 +34,6 @@ func lockOf(reference string) string {
 	}
 	dir, name := deployment.SplitReference(reference)
 	return deployment.LockPath(root, dir, name)
-}
-
-// StoreSecret reads a secret from the user, and stores it on the host of a gateway.
-func StoreSecret(ctx context.Context, s cli.Streams, c *client.Client, name string) error {
-	value, err := cli.ReadSecret(ctx, s, name)
-	if err != nil {
-		return err
-	}
-	body := api.Body{Content: strings.NewReader(value)}
-	return client.Post(ctx, c, api.PostSecret, api.SecretRequest{Body: body, Name: name})
 }
 
 // OwnSecret reads a secret of the user.

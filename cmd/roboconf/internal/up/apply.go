@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -228,8 +229,7 @@ func (o options) askPermission(
 		return nil, nil
 	case o.trust:
 	case in == nil:
-		return nil, i18n.Errorf("%w; check the lines marked ! in the plan, "+
-			"then allow them with --trust or roboconf trust add", needed)
+		return nil, o.refuseUntrusted(needed, appdir.SelectorOf(folder, o.environment), p)
 	default:
 		fmt.Fprint(s.Err, s.Text("Allow %s to use this host as shown in the lines marked !? [y/N]",
 			folder)+" ")

@@ -50,6 +50,7 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().BoolVar(&o.upgrade, "upgrade", false, upgradeHelp)
 	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, which --yes prints when it refuses")
 	cmd.Flags().IntVar(&o.release, "release", 0, "return to this release instead of the last good one")
+	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
 	return cmd
 }

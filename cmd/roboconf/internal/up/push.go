@@ -63,6 +63,7 @@ func PushCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		"if the rollout fails or not everything starts, return to the last good release; without it, push asks")
 	cmd.Flags().BoolVar(&o.upgrade, "upgrade", false, upgradeHelp)
 	cmd.Flags().StringVar(&o.apply, "apply", "", "apply only the plan with this digest, from --plan")
+	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp)
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
 	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")

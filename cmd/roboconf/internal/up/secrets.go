@@ -9,29 +9,29 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
 )
 
 // askSecrets asks for the secrets that the host of the manager lacks. Without a terminal it returns how to store them,
 // because no machine can start without them.
 func (u *runner) askSecrets(ctx context.Context, names []string) error {
-	s, of := u.out.s, appdir.Selector{} // the secrets of this host serve all its deployments
-	if reach.ManagerHost(u.dir, u.environment) != "" {
-		of = u.out.of
-	}
+	s := u.out.s
 	names, err := imaging.ShareSealingKeys(ctx, u.c, names)
 	if err != nil {
 		return err
 	}
 	var missing []string
 	for _, name := range names {
-		set := of.CommandWith("secret set", shellword.Join(name))
+		set := u.setCommand(u.out.of, name)
 		if cli.TerminalOf(s.In) == nil {
 			missing = append(missing, set)
 			continue
 		}
 		s.Say("the application needs ${secret:%s}, which is not stored yet; %s changes it later", name, set)
-		if err := reach.StoreSecret(ctx, s, u.c, name); err != nil {
+		if err := (reach.Secrets{Client: u.c}).Ask(ctx, s, name); err != nil {
 			return err
 		}
 	}
@@ -40,4 +40,29 @@ func (u *runner) askSecrets(ctx context.Context, names []string) error {
 			strings.Join(missing, "\n  "))
 	}
 	return nil
+}
+
+// setCommand returns the command that stores a secret for this deployment only.
+func (o options) setCommand(of appdir.Selector, name string) string {
+	if o.environment == "" {
+		return of.CommandWith("secret set", shellword.Join("--lab", name))
+	}
+	return of.CommandWith("secret set", shellword.Join(name))
+}
+
+// refuseUntrusted says how lines are allowed without a terminal.
+func (o options) refuseUntrusted(needed *trust.Needed, of appdir.Selector, p api.Plan) error {
+	err := i18n.Errorf("%w; check the lines marked ! in the plan, "+
+		"then allow them with --trust or roboconf trust add", needed)
+	if o.environment != "" {
+		err = i18n.Errorf("%w; check the lines marked ! in the plan, then allow them with --trust, or in advance "+
+			"with %s; with a token, both need the role admin", needed, of.Command("trust add"))
+	}
+	for _, name := range p.Missing {
+		if !secret.IsSealingKey(name) {
+			err = i18n.Errorf("%w\n%s is not stored yet, and needs no permission after: %s", err, name,
+				o.setCommand(of, name))
+		}
+	}
+	return err
 }

@@ -53,6 +53,8 @@ type options struct {
 	observer                               build.Observer // of its builds; nil without live reload
 }
 
+const trustHelp = "allow the application to use the host of its manager as the plan shows; see roboconf trust"
+
 const restartHelp = "upgrade all outdated instances in place, one after another, also without a rollout file"
 
 const upgradeHelp = "do not ask: allow additions and restarts, and refuse a plan that can lose data"
@@ -132,7 +134,7 @@ func (o *options) flags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.scenario, "scenario", "", "play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
-	cmd.Flags().BoolVar(&o.trust, "trust", false, "allow the application to use this host as the plan shows; see roboconf trust")
+	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	cmd.Flags().BoolVar(&o.logs, "logs", false, "also show the output of recipes; without it, only the last lines of failed recipes")
 	cmd.Flags().BoolVar(&o.attached, "attached", false, "manage the deployment in this process, not in the background")
 	cmd.Flags().BoolVarP(&o.verbose, "verbose", "v", false, "print a debug log (implies --attached)")

@@ -1,0 +1,71 @@
+package reach
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/environment"
+)
+
+// Secrets are those of the application of a client, in its environment or lab. The host of its manager stores them.
+type Secrets struct {
+	Client *client.Client
+	shared bool
+}
+
+// SecretsOf returns the secrets of the application in a folder, in an environment; "" for its lab. It need not be
+// deployed.
+func (h *Host) SecretsOf(cmd *cobra.Command, s cli.Streams, dir, at string) (Secrets, error) {
+	if dir = appdir.ModelOf(dir); at == "" {
+		c, err := h.ConnectLocal(cmd.Context(), dir)
+		return Secrets{Client: c}, err
+	}
+	if _, err := environment.Open(dir, at); err != nil && !UsesLogin(deployment.In(dir, at)) {
+		return Secrets{}, err
+	}
+	d, err := h.ConnectFiles(cmd, s, dir, at)
+	return Secrets{Client: d.Client}, err
+}
+
+// Shared returns the secrets of the account on the same host, which are the fallback for all applications.
+func (x Secrets) Shared() Secrets { return Secrets{x.Client, true} }
+
+// Names returns the names, sorted.
+func (x Secrets) Names(ctx context.Context) ([]string, error) {
+	return client.Get(ctx, x.Client, routeOf(x, api.GetOwnSecrets, api.GetSecrets), api.None{})
+}
+
+// Set stores a secret.
+func (x Secrets) Set(ctx context.Context, name, value string) error {
+	q := api.SecretRequest{Body: api.Body{Content: strings.NewReader(value)}, Name: name}
+	return client.Post(ctx, x.Client, routeOf(x, api.PostOwnSecret, api.PostSecret), q)
+}
+
+// Ask reads a secret from the user, and stores it.
+func (x Secrets) Ask(ctx context.Context, s cli.Streams, name string) error {
+	value, err := cli.ReadSecret(ctx, s, name)
+	if err != nil {
+		return err
+	}
+	return x.Set(ctx, name, value)
+}
+
+// Remove deletes secrets. One that does not exist is an error.
+func (x Secrets) Remove(ctx context.Context, names ...string) error {
+	q := api.NamesRequest{Names: names}
+	return client.Post(ctx, x.Client, routeOf(x, api.PostOwnSecretRemoval, api.PostSecretRemoval), q)
+}
+
+func routeOf[R any](x Secrets, own, shared R) R {
+	if x.shared {
+		return shared
+	}
+	return own
+}

@@ -1,0 +1,101 @@
+package deployment
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/secrets"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/message"
+	"github.com/roboconf/workbench/runtime/plan"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// revisions returns the present revisions of the secrets. Simulated recipes get no secrets.
+func (f *Record) revisions() (manager.Revisions, error) {
+	if f.Recipes != Run {
+		return nil, nil
+	}
+	return f.Secrets().Revisions()
+}
+
+// withRevisions returns a template whose instances have the revisions of their secrets, and notes these in files. An
+// automatic return takes those of its release, because a new secret may be what failed: the instances that still run
+// with the former one must not be restarted.
+func (f *Record) withRevisions(t *template.Template, files *release.Choice) (_ *template.Template, err error) {
+	if files.Automatic() && files.Target != nil {
+		files.Revisions = files.Target.Revisions
+	} else if files.Revisions, err = f.revisions(); err != nil {
+		return nil, err
+	}
+	with := *t
+	with.App = plan.Revisions(secrets.RevisionsByPath(t.App, files.Revisions, func(m manager.Machine) []string {
+		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
+		return f.containerSecrets(properties)
+	})).Apply(t.App)
+	return &with, nil
+}
+
+// containerSecrets returns the secrets that the model gives to a container. Other machines cannot be replaced for them.
+func (f *Record) containerSecrets(properties map[string]string) []string {
+	if !f.Platform().Containers {
+		return nil
+	}
+	return slices.DeleteFunc(secrets.InVariables(properties), func(name string) bool {
+		return slices.Contains(f.targetSecrets(), name)
+	})
+}
+
+// targetSecrets returns the names of the secrets in the targets of the environment.
+func (f *Record) targetSecrets() []string {
+	return secret.NamesIn(slices.Collect(maps.Values(f.Target))...)
+}
+
+// wantedRevisions returns the revisions that the deployed instances should have. Jobs keep theirs, because only those
+// of the files run again. So do machines whose variables are not known.
+func (f *Record) wantedRevisions(app api.App, all manager.Revisions) plan.Revisions {
+	if app.Graph == nil {
+		return nil
+	}
+	deployed := &model.Application{Graph: app.Graph, Instances: app.Instances}
+	wanted := secrets.RevisionsByPath(deployed, all, func(m manager.Machine) []string {
+		return f.containerSecrets(app.Requested[m.Path])
+	})
+	has := plan.RevisionsOf(app.Instances)
+	for _, st := range app.Statuses {
+		if (st.Job || st.Surge || st.Machine && app.Requested[st.Path] == nil) && len(wanted)+len(has) > 0 {
+			wanted[st.Path] = has[st.Path]
+		}
+	}
+	return wanted
+}
+
+// markChangedSecrets marks the started instances as outdated whose secrets have changed since the last plan. From that
+// plan on, their versions say it.
+func (f Record) markChangedSecrets(list []api.Instance, app api.App) {
+	all, err := f.revisions()
+	if err != nil { // plans report it
+		return
+	}
+	has, wanted := plan.RevisionsOf(app.Instances), f.wantedRevisions(app, all)
+	for n := range list {
+		i := &list[n]
+		reason := plan.ChangedSecrets(has[i.Path], wanted[i.Path])
+		if reason == "" || i.State != lifecycle.DeployedStarted {
+			continue
+		}
+		if i.Details = i18n.Join("; ", i.Details, reason); i.Upgrade != message.Redeploy.String() {
+			i.Upgrade = message.Restart.String()
+		}
+		if i.Condition == "" && i.Unreachable == nil && !i.Unknown && !i.UpdateFailed {
+			i.Condition = "[[state]]outdated"
+		}
+	}
+}

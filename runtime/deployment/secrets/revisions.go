@@ -1,0 +1,63 @@
+package secrets
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// RevisionsByPath returns the revisions of the secrets that each instance gets. ofMachine returns the names of those
+// that a root has from its creation.
+func RevisionsByPath(
+	app *model.Application, all manager.Revisions, ofMachine func(manager.Machine) []string,
+) map[string]manager.Revisions {
+	g, byPath := app.Graph, map[string]manager.Revisions{}
+	if len(all) == 0 {
+		return byPath
+	}
+	changed := slices.DeleteFunc(Stored(app), func(u model.SecretUse) bool { return all[u.Ref.Name] == 0 })
+	for path, i := range model.Walk(app.Instances) {
+		var names []string
+		switch c := g.Component(i.Component); {
+		case c == nil, model.IsStandIn(i): // it runs nothing, and its restart would stop its importers
+		case !g.IsMachine(c):
+			for _, u := range changed {
+				if !slices.Contains(names, u.Ref.Name) && u.Reaches(g, path, i.Component) {
+					names = append(names, u.Ref.Name)
+				}
+			}
+		case model.Parent(path) == "":
+			names = ofMachine(manager.Machine{Path: path, Component: i.Component, Properties: i.Data})
+		}
+		if own := all.Only(names); len(own) > 0 {
+			byPath[path] = own
+		}
+	}
+	return byPath
+}
+
+// InVariables returns the names of the secrets in the variables of a machine.
+func InVariables(properties map[string]string) (names []string) {
+	for key, value := range properties {
+		if strings.HasPrefix(key, platform.VariablePrefix) {
+			names = append(names, secret.NamesIn(value)...)
+		}
+	}
+	return names
+}
+
+// WithoutGranted returns the properties of a machine without the variables that only refer to some secrets.
+func WithoutGranted(properties map[string]string, granted []string) map[string]string {
+	other := func(r secret.Reference) bool { return r.Kind != secret.Kept || !slices.Contains(granted, r.Name) }
+	properties = maps.Clone(properties)
+	maps.DeleteFunc(properties, func(key, value string) bool {
+		refs := secret.HostReferences(value)
+		return strings.HasPrefix(key, platform.VariablePrefix) && len(refs) > 0 && !slices.ContainsFunc(refs, other)
+	})
+	return properties
+}

@@ -1,0 +1,98 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// Revisions has the revisions of the secrets that instances get, by path. A nil map changes no instance.
+type Revisions map[string]manager.Revisions
+
+// RevisionsOf returns the revisions in the data of instances.
+func RevisionsOf(roots []*model.Instance) Revisions {
+	all := Revisions{}
+	for path, i := range model.Walk(roots) {
+		if i.Data[manager.RevisionsKey] != "" {
+			all[path] = manager.RevisionsIn(i.Data)
+		}
+	}
+	return all
+}
+
+// Apply returns an application whose instances have the revisions in their data.
+func (r Revisions) Apply(app *model.Application) *model.Application {
+	with := *app
+	with.Instances = r.below("", app.Instances)
+	return &with
+}
+
+func (r Revisions) below(parent string, children []*model.Instance) []*model.Instance {
+	children = slices.Clone(children)
+	for k, i := range children {
+		children[k] = r.inTree(parent+"/"+i.Name, i)
+	}
+	return children
+}
+
+// inTree is in for an instance and those below it.
+func (r Revisions) inTree(path string, i *model.Instance) *model.Instance {
+	if children := r.below(path, i.Children); !slices.Equal(children, i.Children) {
+		with := *i
+		with.Children, i = children, &with
+	}
+	return r.in(path, i)
+}
+
+// in returns an instance with its revisions in its data; the same one if it has them.
+func (r Revisions) in(path string, i *model.Instance) *model.Instance {
+	text := r[path].String()
+	if r == nil || i.Data[manager.RevisionsKey] == text {
+		return i
+	}
+	with := *i
+	with.Data = map[string]string{}
+	maps.Copy(with.Data, i.Data)
+	if with.Data[manager.RevisionsKey] = text; text == "" {
+		delete(with.Data, manager.RevisionsKey)
+	}
+	return &with
+}
+
+// ChangedSecrets names the secrets whose revisions differ; "" if none does.
+func ChangedSecrets(before, after manager.Revisions) i18n.Text {
+	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(names)
+	names = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return before[name] == after[name] })
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return i18n.Textf("the secret %s changed", names[0])
+	}
+	return i18n.Textf("the secrets %s changed", strings.Join(names, ", "))
+}
+
+// secretsNeedRestart reports whether a secret has changed for an instance that is no service. Without Want.Restart it
+// would be undeployed for its other data.
+func secretsNeedRestart(want Want, have Have) bool {
+	has := RevisionsOf(have.Instances)
+	if len(has)+len(want.Revisions)+len(RevisionsOf(want.App.Instances)) == 0 {
+		return false
+	}
+	files := AsDeployed(want.App.Instances, have.Statuses)
+	for path, old := range model.Walk(have.Instances) {
+		now := model.Find(files, path)
+		if now == nil {
+			now = want.Revisions.in(path, old)
+		}
+		if !have.Graph.Policy(old.Component).Service() && !maps.Equal(has[path], manager.RevisionsIn(now.Data)) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,101 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/secret"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+// ownerFinder returns the application of a request, which need not be deployed.
+type ownerFinder func() (deployment.Owner, error)
+
+func (d managed) owner() (deployment.Owner, error) { return d.Current().Owner(), nil }
+
+func (g *Gateway) owner() (deployment.Owner, error) {
+	f, err := g.find()
+	if !errors.Is(err, api.ErrNoDeployment) {
+		return f.Owner(), err
+	}
+	dir, environment := deployment.SplitReference(g.Reference)
+	return deployment.OwnerOf(g.Options.Root, dir, environment)
+}
+
+// routes adds the routes for secrets, and for the permissions of the files.
+func (find ownerFinder) routes(r router) {
+	shared := scopeFinder(func() (secret.Scope, error) {
+		store, err := secret.Own(os.Getenv)
+		return secret.Scope{Own: store}, err
+	})
+	reply(r, api.GetSecrets, shared.list)
+	accept(r, api.PostSecret, shared.set)
+	accept(r, api.PostSecretRemoval, shared.remove)
+	own := scopeFinder(func() (secret.Scope, error) {
+		o, err := find()
+		return o.Secrets(), err
+	})
+	reply(r, api.GetOwnSecrets, own.list)
+	accept(r, api.PostOwnSecret, own.set)
+	accept(r, api.PostOwnSecretRemoval, own.remove)
+	accept(r, api.PostAllowed, func(_ context.Context, q api.AllowRequest) error {
+		o, err := find()
+		if err != nil {
+			return err
+		}
+		return o.Trust().AllowThere(o.Source, q.Uses, time.Now())
+	})
+	reply(r, api.PostAllowedRemoval, func(context.Context, api.None) (existed bool, err error) {
+		o, err := find()
+		if err == nil {
+			err = o.Trust().RemoveThere(o.Source)
+		}
+		if errors.Is(err, trust.ErrNone) {
+			return false, nil
+		}
+		return err == nil, err
+	})
+}
+
+// scopeFinder returns the secrets that a request is about.
+type scopeFinder func() (secret.Scope, error)
+
+func (find scopeFinder) list(context.Context, api.None) ([]string, error) {
+	scope, err := find()
+	if err != nil {
+		return nil, err
+	}
+	names, err := scope.Own.Names()
+	return append([]string{}, names...), err
+}
+
+func (find scopeFinder) set(_ context.Context, q api.SecretRequest) error {
+	scope, err := find()
+	if err != nil {
+		return err
+	}
+	value, err := io.ReadAll(q.Content)
+	if err == nil && len(value) == 0 {
+		err = i18n.Errorf("it is empty")
+	}
+	if err != nil {
+		return api.ErrBadRequest.Errorf("read the secret %s: %w", q.Name, err)
+	}
+	return scope.Set(q.Name, string(value))
+}
+
+func (find scopeFinder) remove(_ context.Context, q api.NamesRequest) error {
+	scope, err := find()
+	for _, name := range q.Names {
+		if err == nil {
+			err = scope.Remove(name)
+		}
+	}
+	return err
+}
