@@ -15,7 +15,6 @@ import (
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
-	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -252,11 +251,7 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployNotes(t, c.Diff), c.Diff.Notes(),
 		plan.CopyNotes(t.App, app.Statuses))
 	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app), f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
-	for _, p := range t.Findings {
-		if p.Code == diag.XSourceDropped {
-			c.Notes = append(c.Notes, planline.Warningf("%s", p.Message(diag.English)))
-		}
-	}
+	c.Notes = append(c.Notes, sourceNotes(t.Findings)...)
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
