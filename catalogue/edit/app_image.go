@@ -124,7 +124,11 @@ func (p *program) adapt(text string, s compose.Service, app *compose.Application
 	dir, _ := filepath.Rel(p.root(), p.dir) // both are absolute
 	dir = strings.ReplaceAll(filepath.ToSlash(dir), "$", "$$")
 	text = withKey(withoutKeys(text, image.KeyPorts, image.KeyAliases, image.KeyHostname), image.KeyBuild, dir)
-	text = withKey(text, image.KeyEnvFiles, image.Optional+path.Join(dir, ".env"))
+	prefixes := image.Lab + image.Optional
+	if p.description.KeepsDotenv {
+		prefixes = image.Optional
+	}
+	text = withKey(text, image.KeyEnvFiles, prefixes+path.Join(dir, ".env"))
 	if p.dockerfile != "" && p.root() == p.model && below(p.model, p.dir) {
 		text = withKey(text, image.KeyBuildFiles, image.FilesProject)
 	}

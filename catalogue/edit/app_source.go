@@ -9,11 +9,15 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/textfile"
 )
+
+// labDotenv gives the lab the variables of .env, and keeps the file from machines.
+const labDotenv = image.Lab + image.Optional + ".env"
 
 // writeSettings writes the source folder and the Debian packages into the recipe of an application.
 func (d *Draft) writeSettings(p *program) {
@@ -21,6 +25,9 @@ func (d *Draft) writeSettings(p *program) {
 	text := withKey(d.text(file), load.KeySource, p.Source)
 	if p.former != SourceForm {
 		text = withKey(text, load.KeySourceFiles, load.GitFiles)
+		text = withKey(text, image.KeyEnvFiles, labDotenv)
+	} else if p.hasFile(".env") && properties.Parse(text).Value(image.KeyEnvFiles) == "" {
+		d.note("to give the lab the variables of .env, write %s = %s into %s", image.KeyEnvFiles, labDotenv, file)
 	}
 	have := d.declaredPackages(p.Name)
 	all := slices.Concat(have, p.runtimePackages(), p.aptPackages(), p.Packages)
@@ -117,6 +124,9 @@ func (d *Draft) ignoreLocal(p *program) {
 		return
 	}
 	for _, pattern := range local {
+		if pattern == ".env" { // its recipes get labDotenv
+			continue
+		}
 		if p.project.Has(pattern) || p.project.HasDir(strings.TrimSuffix(pattern, "/")) {
 			d.note("machines get %s; to keep it from them, list it in %s", path.Join(p.Source, pattern), file)
 		}

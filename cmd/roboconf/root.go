@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/access"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/authoring"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/envs"
@@ -23,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/simulate"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/up"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/variables"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/workbench"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/tui/theme"
@@ -36,7 +38,7 @@ func run(args []string, s cli.Streams) int {
 	h := newHost(s.Report)
 	defer h.Close()
 	root := rootCommand(s, h)
-	root.SetArgs(args)
+	root.SetArgs(withFolderFirst(args))
 	ran, err := root.ExecuteContextC(ctx)
 	var other cli.ExitCode
 	switch {
@@ -52,6 +54,16 @@ func run(args []string, s cli.Streams) int {
 	}
 	s.Say("%s %v", s.ErrStyles().Paint(theme.Severe, ran.CommandPath()+":"), err)
 	return cli.ExitUse
+}
+
+// withFolderFirst keeps the meaning of "roboconf DIR" for an application whose folder has the name of a later command.
+func withFolderFirst(args []string) []string {
+	words := slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--plain" })
+	if len(words) == 1 && slices.Contains([]string{"config", "exec", "forward"}, words[0]) && appdir.IsApplication(words[0]) {
+		args = slices.Clone(args)
+		args[slices.Index(args, words[0])] = "./" + words[0]
+	}
+	return args
 }
 
 // rootCommand builds the command tree. The documentation is generated from it.
@@ -139,7 +151,7 @@ func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
 		projects.InitCommand(s), projects.NewCommand(s), authoring.AddCommand(s), authoring.PackagesCommand(s, h),
 		authoring.ExplainCommand(s), workbench.LearnCommand(s, h),
 		imaging.Command(s), operate.VolumeCommand(s, h), access.SecretCommand(s, h),
-		access.LoginCommand(s), access.LogoutCommand(s),
+		access.LoginCommand(s), access.LogoutCommand(s), variables.Command(s, h),
 		envs.Command(s, h), access.TrustCommand(s, h), operate.BindCommand(s, h),
 		access.WithPortCommands(s, h, operate.ManagersCommand(s, h)),
 		simulate.LspCommand(s, h), versionCommand(s),

@@ -25,7 +25,7 @@ func TestThePortOfADockerfile(t *testing.T) {
 		"FROM --platform=a docker.io/nginx:alpine":             "ports = 8080:80\nenv.PORT",
 		"FROM php:8-apache":                                    "ports = 8080:80",
 		"FROM x\nRUN <<END\nEXPOSE 1\nEND\nCMD serve": "" +
-			"ports = 8080:8080\nenv.PORT = 8080\nenv-files = optional:.env",
+			"ports = 8080:8080\nenv.PORT = 8080\nenv-files = lab:optional:.env",
 		"# escape=`\nFROM x\nEXPOSE `\n 6000": "ports = 6000:6000",
 	} {
 		app, err := project(t, map[string]string{"Dockerfile": text}, Source{})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -145,6 +146,9 @@ func (c *conversion) convertEnvironment(s *service) {
 			name = image.Optional + name
 		} else if onDisk != "" && !isFile(onDisk) {
 			c.note(s.Name, ToDo, "env_file", "%s is missing; %s", c.lines.shown(onDisk), c.copyAdvice(onDisk))
+		}
+		if filepath.Base(onDisk) == ".env" && (c.program == nil || !c.program.KeepsDotenv) {
+			name = image.Lab + name
 		}
 		files = append(files, name)
 	}

@@ -76,7 +76,7 @@ func TestKeysOfAService(t *testing.T) {
 		`environment: {A: "${COMPOSE_PROJECT_NAME}-$$COMPOSE_PROJECT_NAME"}`: "" +
 			"env.A = shop-$$COMPOSE_PROJECT_NAME",
 		`env_file: [.env, {path: a.env, required: false, format: raw}]`: "" +
-			"env-files = .env, optional:raw:a.env",
+			"env-files = lab:.env, optional:raw:a.env",
 		`labels: ["a.b=Host($$x)", c]`: "label.a.b = Host($$x)\nlabel.c =",
 
 		`ports: [80, "${P:-81}:81", "7000-7010:7000-7010/udp"]`: "" +

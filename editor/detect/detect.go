@@ -36,6 +36,8 @@ type Description struct {
 	Stages []Stage
 	// Installs reports whether the build installs libraries or compiles, so that the source alone would not run.
 	Installs bool
+	// KeepsDotenv is set if the .env that git sees is a part of the source, and not the settings of one developer.
+	KeepsDotenv bool
 
 	// Start is the line of a shell that starts the program, with $PORT for its port; "" if it is not known. A Procfile
 	// or the user's choice replaces it.

@@ -49,7 +49,8 @@ func (p *Project) provideDotenv(d *Description) {
 		d.Start = "env >.env && " + d.Start
 	}
 	commands := strings.Join(p.Commands(), "\n") + d.Start + p.Code("package.json")
-	if p.Has(".env") || !loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
+	p.findPublicVariables(d)
+	if d.KeepsDotenv || !loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
 		text := p.Code(name)
 		return (strings.Contains(text, ".env") || strings.Contains(text, "otenv")) && loadsDotenv.MatchString(text)
 	}) {
@@ -57,6 +58,29 @@ func (p *Project) provideDotenv(d *Description) {
 	}
 	last := &d.Stages[len(d.Stages)-1]
 	last.Steps = append(last.Steps, Comment("The program demands this file. It gets its variables when it starts."), Run("touch .env"))
+}
+
+var (
+	assignment = regexp.MustCompile(`(?m)^\s*(export\s+)?\w+\s*=`)
+	// publicAssignment matches the variables that bundlers write into pages ("Environment variables" in the manuals of
+	// Vite, Create React App, Next.js, Vue CLI, Gatsby, SvelteKit and Astro).
+	publicAssignment = regexp.MustCompile(`(?m)^\s*(?:export\s+)?((VITE|REACT_APP|NEXT_PUBLIC|VUE_APP|GATSBY|PUBLIC)_\w+)\s*=`)
+)
+
+// findPublicVariables keeps a .env for the build if it only has variables for pages.
+func (p *Project) findPublicVariables(d *Description) {
+	if d.KeepsDotenv || !p.Has(".env") || !p.Has("package.json") {
+		return
+	}
+	text := p.Text(".env")
+	public := publicAssignment.FindAllStringSubmatch(text, -1)
+	if len(public) == 0 {
+		return
+	}
+	if d.KeepsDotenv = len(public) == len(assignment.FindAllString(text, -1)); !d.KeepsDotenv {
+		p.Warn(p.Find(".env", public[0][1]), "the build does not get .env, which may have secrets; "+
+			"move %s and the other variables for pages to .env.production", public[0][1])
+	}
 }
 
 const appJSON = "app.json"

@@ -11,13 +11,16 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/build/mirrors"
 	"github.com/roboconf/workbench/runtime/build/route"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -42,6 +45,8 @@ type Request struct {
 	Source      string // the absolute folder of the model
 	Project     string // the absolute folder that paths start at
 	Environment string // "" for the lab
+	// Variables are those that the environment or the lab sets.
+	Variables config.Variables
 	// Shell returns a variable of the user.
 	Shell func(name string) (string, bool)
 	// Mirrors says where the user's settings for downloads are.
@@ -61,7 +66,8 @@ type Request struct {
 // ErrInterrupted is the error of a build whose context has ended.
 var ErrInterrupted = i18n.Errorf("the build was interrupted; nothing was changed")
 
-// Run builds or pulls the images that have an instance, and returns their lock.
+// Run builds or pulls the images that have an instance, and returns their lock. Without images, it needs no
+// engine, and the lock only has the variables of source folders.
 func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	p, err := load(q)
 	if err != nil {
@@ -88,6 +94,11 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		p.notes = append(p.notes, c.buildNotes...)
 		lock.Components[name] = template.Locked{Recipe: template.SpecDigest(c.spec), Properties: c.properties()}
 	}
+	for _, c := range append(p.sorted(), p.sources...) {
+		c.noteLacking()
+		c.noteCopiedDotenv()
+	}
+	lock.Variables, lock.EnvFiles = p.sealedSources(), p.envFiles
 	p.noteHiddenSource(ctx)
 	if q.Environment != "" {
 		p.noteIgnoredFiles(ctx)
@@ -132,6 +143,10 @@ type project struct {
 	ofModel    []string              // see modelPaths; nil until it is needed
 	notes      []string
 	problems   []error
+
+	sources    []*component // those with a source folder
+	envFiles   map[string]template.EnvFile
+	withDotenv sync.Map // its keys are the contexts in which git sees a .env
 }
 
 func (p *project) err() error { return errors.Join(p.problems...) }
@@ -149,7 +164,7 @@ func load(q Request) (*project, error) {
 	q.Project, q.Source = realPath(q.Project), realPath(q.Source)
 	p := &project{Request: q, tree: gitfiles.WorkTree(q.Project), components: map[string]*component{}}
 	if err := p.readDotenv(); err != nil {
-		return nil, err
+		return p, err
 	}
 	used := q.Template.UsedImages()
 	for _, name := range used {
@@ -160,7 +175,13 @@ func load(q Request) (*project, error) {
 		p.components[name].readContainer()
 		p.components[name].readRules()
 	}
+	p.readSources()
 	return p, p.err()
+}
+
+func (p *project) newComponent(name string, spec *image.Spec) *component {
+	settings := p.Template.SettingsOf(name, p.Variables)
+	return &component{project: p, name: name, spec: spec, settings: settings, done: make(chan struct{})}
 }
 
 // add returns a component with those that its build needs. path has the components that wait for it.
@@ -168,7 +189,7 @@ func (p *project) add(name string, path []string) *component {
 	if c := p.components[name]; c != nil {
 		return c
 	}
-	c := &component{project: p, name: name, spec: p.Template.Images[name], done: make(chan struct{})}
+	c := p.newComponent(name, p.Template.Images[name])
 	p.components[name], path = c, append(path, name)
 	for _, n := range c.readImage() {
 		switch {
@@ -192,6 +213,15 @@ func (p *project) uses() (list []trust.Use) {
 			list = append(list, trust.Use{
 				What: i18n.Textf("build %s with more of this host than the project: %s", name, joinSorted(c.buildReads, ", ")),
 				Line: model.DockerReads + " = " + c.allReads(), Where: c.spec.File,
+			})
+		}
+	}
+	for _, c := range p.sources {
+		source := realPath(c.sourceDir) // it has a permission of its own
+		if reads := slices.DeleteFunc(c.reads, func(file string) bool { return isBelow(source, file) }); len(reads) > 0 {
+			list = append(list, trust.Use{
+				What: i18n.Textf("give %s the variables of %s, outside of the project", c.name, joinSorted(reads, ", ")),
+				Line: image.KeyEnvFiles + " = " + joinSorted(reads, ", "), Where: c.spec.File,
 			})
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/build/route"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
@@ -45,6 +46,16 @@ type component struct {
 	private           bool              // the program has such a value, or a file
 
 	variables map[string]string // of image.KeyVariableFiles; nil until they are needed
+
+	settings       map[string]template.Setting // of the environment or the lab
+	inProgram      bool                        // the keys of the program are being read, in which the agent fills in secrets
+	programOutside map[string]string           // outside, for those keys
+	origins        map[string]string           // of env, see Variable.Origin
+	unread         []string                    // the files of variables that an environment leaves to the lab
+
+	// For a component with a source folder, whose spec only has image.KeyEnvFiles.
+	sourceDir string
+	modelSets map[string]bool // see modelVariables
 
 	// These are set when done is closed.
 	done       chan struct{}

@@ -10,6 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
@@ -159,6 +160,7 @@ func (c *component) properties() map[string]string {
 	all := maps.Clone(c.container)
 	all[model.DockerImage], all[model.DockerImageID] = c.tag, c.config.ID
 	all[model.DockerVolumes], all[model.DockerReads] = c.machineVolumes(), c.allReads()
+	all[template.VariablesKey+"_FILES"] = c.labDigest()
 	all[variablePrefix+program.Variable(c.name)] = encoded
 	maps.DeleteFunc(all, func(key, value string) bool {
 		return value == "" && !strings.HasPrefix(key, model.DockerLabelPrefix) // an empty label is a label

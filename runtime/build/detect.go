@@ -8,10 +8,10 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-var imageKey = regexp.MustCompile(`(?m)(^|\r)\W*(image|build)\b`)
+var imageKey = regexp.MustCompile(`(?m)(^|\r)\W*(image|build|env-files)\b`)
 
-// MayHaveImages reports whether a recipe in the folder of an application seems to name an image. It is much faster than
-// loading the model, so that a save in an application without images costs nothing.
+// MayHaveImages reports whether a recipe in the folder of an application seems to name an image, or files of
+// variables. It is much faster than loading the model, so that a save in any other application costs nothing.
 func MayHaveImages(dir string) (found bool) {
 	fsys := os.DirFS(dir)
 	for _, start := range []string{"graph", packages.Dir, "src/main/model"} {

@@ -57,6 +57,9 @@ func (c *component) readImage() (needs []need) {
 	if withoutModel && c.build.Context == c.Source {
 		c.build.Hidden = c.modelPaths()
 	}
+	if c.options.git {
+		c.build.Hidden = slices.Concat(c.build.Hidden, c.labFiles())
+	}
 	for _, name := range c.list(image.KeyBuildPass) {
 		if value, set := c.lookup(name); set {
 			c.build.Args[name] = value
@@ -78,7 +81,7 @@ func (c *component) readImage() (needs []need) {
 func (p *project) builderOf(name string) string {
 	for _, other := range slices.Sorted(maps.Keys(p.Template.Images)) {
 		// Its problems count only if it is needed.
-		c := &component{project: &project{Request: p.Request, dotenv: p.dotenv}, spec: p.Template.Images[other]}
+		c := (&project{Request: p.Request, dotenv: p.dotenv}).newComponent(other, p.Template.Images[other])
 		if c.has(image.KeyBuild) && docker.FamiliarName(c.value(image.KeyImage)) == docker.FamiliarName(name) {
 			return other
 		}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/docker"
@@ -68,6 +69,9 @@ func (j *job) buildSnapshot(ctx context.Context) (id string, err error) {
 	files, err := j.project.gitQuery(j.Build).Files(ctx)
 	if err != nil {
 		return "", err
+	}
+	if slices.ContainsFunc(files, func(f gitfiles.File) bool { return f.Name == dotenvFile }) {
+		j.project.withDotenv.Store(j.Context, true)
 	}
 	inputs, err := j.inputs(ctx)
 	if err != nil {

@@ -36,7 +36,8 @@ var (
 
 // readProgram reads the keys of the program.
 func (c *component) readProgram() {
-	c.outside = nil // those of the build are not for the program
+	defer func() { c.inProgram = false }()
+	c.outside, c.inProgram = nil, true // those of the build are not for the program
 	c.entrypoint, c.command = c.words(image.KeyEntrypoint), c.words(image.KeyCommand)
 	p := &c.program
 	p.Dir, p.User, p.StopSignal = c.value(image.KeyWorkdir), c.user(image.KeyUser), c.value(image.KeyStopSignal)

@@ -14,12 +14,13 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/compose-spec/compose-go/v2/dotenv"
 	compose "github.com/compose-spec/compose-go/v2/template"
 	"github.com/sirupsen/logrus"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 )
 
 const dotenvFile = ".env"
@@ -36,7 +37,7 @@ func (p *project) readDotenv() error {
 	}
 	text, err := readText(file)
 	if err == nil {
-		p.dotenv, err = dotenv.ParseWithLookup(strings.NewReader(text), p.variable)
+		p.dotenv, err = ParseDotenv(text, p.variable)
 	}
 	if err != nil {
 		return i18n.Errorf("read %s: %w", p.shown(file), err)
@@ -56,9 +57,19 @@ func (p *project) variable(name string) (string, bool) {
 	return value, set
 }
 
-// lookup is variable, and records that the component got the value.
+// lookup returns a value of roboconf config. Otherwise it is variable, and records that the component got the value.
 func (c *component) lookup(name string) (string, bool) {
 	value, set := c.variable(name)
+	switch s, configured := c.settings[name]; {
+	case !configured:
+	case !model.HasSecretRef(s.Value):
+		return s.Value, true
+	case c.inProgram && c.spec.Interpolates(name):
+		return "{{" + model.EnvInterpolated + name + "}}", true
+	case !set:
+		c.problems = append(c.problems, i18n.Errorf("%s: only running programs get the secret %s; export it for a build, "+
+			"the settings of a container or a file of variables", c.name, name))
+	}
 	if set {
 		c.got(name, value)
 	}
@@ -86,7 +97,7 @@ func (c *component) ownVariables() map[string]string {
 		text, err := readText(file)
 		var values map[string]string
 		if err == nil {
-			values, err = dotenv.ParseWithLookup(strings.NewReader(text), c.lookup)
+			values, err = ParseDotenv(text, c.lookup)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
 			c.fail(image.KeyVariableFiles, "%s", c.missing(file))
@@ -124,7 +135,8 @@ func (c *component) interpolate(key, text string) string {
 
 func (p *project) whereToSet() i18n.Text {
 	if p.Environment != "" {
-		return "export it, because an environment does not read " + dotenvFile
+		return i18n.Textf("export it or use roboconf config set --at %s, because an environment does not read .env",
+			p.Environment)
 	}
 	return "export it, or set it in " + dotenvFile
 }
@@ -149,34 +161,47 @@ func (c *component) readEnv() {
 	for _, name := range c.names(image.KeyEnv) {
 		own[name] = c.value(image.KeyEnv + name)
 	}
-	c.env = map[string]string{}
+	c.env, c.origins = map[string]string{}, map[string]string{}
 	for _, item := range c.list(image.KeyEnvFiles) {
-		c.readEnvFile(item, own)
+		c.readEnvFile(image.ParseEnvFile(item), own)
 	}
-	maps.Copy(c.env, own)
+	for name, value := range own {
+		c.env[name], c.origins[name] = value, c.originOf(name)
+	}
+	c.programOutside = c.outside
 	c.program.Unset = slices.Compact(slices.Sorted(slices.Values(c.program.Unset)))
 }
 
 // readEnvFile adds the variables of an item of env-files. Its values see the variables of the project, then those of
 // the recipe, then those of earlier files (resolveEnvironment in compose-go).
-func (c *component) readEnvFile(item string, own map[string]string) {
-	item, optional := strings.CutPrefix(item, image.Optional)
-	item, raw := strings.CutPrefix(item, image.Raw)
+func (c *component) readEnvFile(item image.EnvFile, own map[string]string) {
+	if c.sourceDir != "" && !filepath.IsAbs(item.Path) {
+		item.Path = filepath.Join(c.sourceDir, item.Path)
+	}
 	var reads []string
-	file := c.path(item, &reads)
+	file := c.path(item.Path, &reads)
 	c.inputs = append(c.inputs, file)
+	if info, err := os.Stat(file); err == nil && info.IsDir() && item.Optional { // it may be a virtualenv
+		return
+	}
+	if item.Lab && c.Environment != "" {
+		if reads == nil {
+			c.unread = append(c.unread, file)
+		}
+		return
+	}
 	text, err := readText(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		if !optional {
+		if !item.Optional {
 			c.fail(image.KeyEnvFiles, "%s", c.missing(file))
 		}
 		return
 	}
 	var values map[string]string
-	if err == nil && raw {
+	if err == nil && item.Raw {
 		values = parseRaw(text, c.lookup)
 	} else if err == nil {
-		values, err = dotenv.ParseWithLookup(strings.NewReader(text), func(name string) (string, bool) {
+		values, err = ParseDotenv(text, func(name string) (string, bool) {
 			if value, set := c.lookup(name); set {
 				return value, true
 			}
@@ -191,8 +216,11 @@ func (c *component) readEnvFile(item string, own map[string]string) {
 		c.fail(image.KeyEnvFiles, "read %s: %w", c.shown(file), err)
 	}
 	c.reads = append(c.reads, reads...)
+	if c.Environment != "" && filepath.Base(file) == dotenvFile && len(values) > 0 {
+		c.noteEnvFile(file, func(f *template.EnvFile) { f.ReadAt = c.place(image.KeyEnvFiles) })
+	}
 	for name, value := range values {
-		c.env[name] = value
+		c.env[name], c.origins[name] = value, c.shown(file)
 		c.got(name, value)
 	}
 }
@@ -224,10 +252,9 @@ var secretName = regexp.MustCompile(
 // secretsIn returns the values that look like secrets by their names, and the passwords in addresses, sorted.
 func secretsIn(values map[string]string) (list []string) {
 	for name, value := range values {
-		upper := strings.ToUpper(name)
 		if address, err := url.Parse(value); err == nil && address.User != nil && address.Host != "" {
 			value, _ = address.User.Password()
-		} else if !secretName.MatchString(name) || upper == "PWD" || strings.HasSuffix(upper, "_FILE") {
+		} else if !hasSecretName(name) {
 			continue
 		}
 		if len(value) >= shortestSecret {

@@ -136,7 +136,8 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 func (p *project) createEnvFiles(commands []command) detect.Step {
 	var lines []string
 	for _, c := range commands {
-		if name := c.flag("--env-file"); name != "" && !strings.Contains(name, "$") && !p.Has(c.in.path(name)) {
+		name := c.flag("--env-file")
+		if name != "" && !strings.Contains(name, "$") && (!p.Has(c.in.path(name)) || c.in.path(name) == ".env") {
 			name = path.Join(detect.AppDir, c.in.path(name))
 			lines = append(lines, detect.Line("mkdir -p %s && touch %s", path.Dir(name), name))
 		}

@@ -173,7 +173,7 @@ func describeSymfony(p *detect.Project, c composer, d *detect.Description) frame
 		}
 	}
 	f := framework{env: []string{"APP_ENV", "prod"}}
-	if !p.Has(".env") { // its runtime refuses to start without that file
+	if d.KeepsDotenv = p.Has(".env"); !d.KeepsDotenv { // its runtime refuses to start without that file
 		f.env = append(f.env, "APP_RUNTIME_OPTIONS", `{"disable_dotenv":true}`)
 	}
 	if p.Has("importmap.php") {

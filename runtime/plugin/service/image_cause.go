@@ -122,9 +122,8 @@ func (want command) fixFor(f cause.Finding) i18n.Text {
 	if value, _ := (environ.Environ{Vars: want.Env}).Lookup(name); name == "" || value != "" {
 		return ""
 	}
-	fix := i18n.Textf("set %s in the file .env of the project", name)
 	if settings.Line(want.call.Dir, "env-files") == 0 {
-		fix = i18n.Textf("%s, and write env-files = .env into its recipe", fix)
+		return i18n.Textf("set %s with roboconf config set --component %s", name, want.call.View.Component)
 	}
-	return fix
+	return i18n.Textf("set %s in the file .env for the lab, or with roboconf config set", name)
 }

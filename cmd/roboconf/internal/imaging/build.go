@@ -48,12 +48,15 @@ func (b Build) RunSaved(ctx context.Context) error {
 
 // Run writes the lock of the images. It does nothing if the machines cannot run images, or only simulate recipes.
 func (b Build) Run(ctx context.Context, t *template.Template) error {
-	if !HasImages(t) {
+	if !needsLock(t) {
 		return nil
 	}
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return err
+	}
+	if !HasImages(t) {
+		return b.lockVariables(ctx, root, t)
 	}
 	engines, builds, err := b.engines(ctx, root, t.Name)
 	if err != nil || !builds {
@@ -77,12 +80,26 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	return build.Write(file, lock)
 }
 
+func needsLock(t *template.Template) bool { return HasImages(t) || t != nil && t.HasEnvFiles() }
+
+// lockVariables writes the lock of an application without images.
+func (b Build) lockVariables(ctx context.Context, root string, t *template.Template) error {
+	q := b.request(t)
+	lock, err := build.Run(ctx, nil, q)
+	if err != nil {
+		return err
+	}
+	return build.Write(deployment.LockPath(root, q.Source, b.Environment), lock)
+}
+
 func (b Build) request(t *template.Template) build.Request {
+	changes, _ := environment.ReadChanges(b.Dir, b.Environment) // the plan reports errors
 	source := trust.Folder(b.Dir)
 	return build.Request{
 		Template: t, Source: source, Project: deployment.ProjectOf(source), Environment: b.Environment,
 		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: b.Progress,
 		Observer: b.Observer,
+		Variables: changes.Variables,
 	}
 }
 
@@ -120,7 +137,7 @@ func (b Build) engines(ctx context.Context, root, name string) (from docker.Disc
 // BuildUses returns how the builds of the application in a folder use this host. A build reports mistakes.
 func BuildUses(h *reach.Host, dir string) []trust.Use {
 	t, _ := template.Read(dir)
-	if !HasImages(t) {
+	if !needsLock(t) {
 		return nil
 	}
 	uses, _ := build.Uses(Build{Host: h, Dir: dir}.request(t))

@@ -1,0 +1,169 @@
+// Package variables provides roboconf config.
+package variables
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/properties"
+	"github.com/roboconf/workbench/model/textfile"
+	"github.com/roboconf/workbench/runtime/environment"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// Command returns roboconf config.
+func Command(s cli.Streams, h *reach.Host) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "config",
+		Short: "Set the variables and secrets of your program",
+		Long: `Sets environment variables for all present and future processes of your program,
+or for one component: in the lab, or with --at in an environment. They win over
+.env and the model. The next up or push rolls a change out.
+
+The lab reads .env. An environment does not: set or import what it needs.`,
+		Example: `  roboconf config set MODE=production --at prod
+  roboconf config set --secret API_KEY --at prod
+  roboconf config import .env.production --at prod
+  roboconf config list --at prod`,
+	}
+	for _, sub := range []func(*scope) *cobra.Command{setCommand, unsetCommand, listCommand, importCommand} {
+		sc := &scope{s: s, host: h}
+		sc.cmd = sub(sc)
+		flags := sc.cmd.Flags()
+		flags.StringVar(&sc.environment, "at", "", "the environment (default: the lab)")
+		flags.StringVar(&sc.dir, "site", "", "the folder of the application (default: this folder)")
+		flags.StringVarP(&sc.component, "component", "c", "", "only this component, or that of this instance")
+		appdir.CompleteEnvironments(sc.cmd, "at")
+		cmd.AddCommand(sc.cmd)
+	}
+	return cmd
+}
+
+// scope is the application, the environment and the component that a command is about.
+type scope struct {
+	s                           cli.Streams
+	host                        *reach.Host
+	cmd                         *cobra.Command
+	dir, environment, component string
+	template                    *template.Template // set by load
+}
+
+// locate finds the application, and checks that it has the environment.
+func (sc *scope) locate() error {
+	for _, name := range []string{"at", "component"} { // an unset variable of a script must not choose another scope
+		if flag := sc.cmd.Flags().Lookup(name); flag.Changed && flag.Value.String() == "" {
+			return i18n.Errorf("the value of --%s is empty", name)
+		}
+	}
+	if !sc.cmd.Flags().Changed("site") {
+		sc.dir = appdir.Current()
+	}
+	if !appdir.IsApplication(sc.dir) {
+		return i18n.Errorf("%s has no application; create one with roboconf init, or name one with --site", sc.dir)
+	}
+	if sc.environment != "" && !slices.Contains(environment.List(sc.dir), sc.environment) {
+		return i18n.Errorf("the application has no environment %s; %s", sc.environment, appdir.EnvironmentsOf(sc.dir))
+	}
+	return nil
+}
+
+// load is locate, then reads the model and finds the component.
+func (sc *scope) load() (err error) {
+	if err = sc.locate(); err == nil {
+		sc.template, err = template.Read(sc.dir)
+	}
+	if err == nil && sc.component != "" {
+		sc.component, err = componentNamed(sc.template.App, sc.component)
+	}
+	return err
+}
+
+// componentNamed returns the component with a name in any letter case, else that of the instances with the name.
+func componentNamed(app *model.Application, name string) (string, error) {
+	var known, found []string
+	for _, c := range app.Graph.Components() {
+		if !app.Graph.IsMachine(c) {
+			known = append(known, c.Name)
+		}
+	}
+	if slices.Contains(known, name) {
+		return name, nil
+	}
+	if at := slices.IndexFunc(known, func(c string) bool { return strings.EqualFold(c, name) }); at >= 0 {
+		return known[at], nil
+	}
+	for _, i := range model.Walk(app.Instances) {
+		if i.Name == name && slices.Contains(known, i.Component) && !slices.Contains(found, i.Component) {
+			found = append(found, i.Component)
+		}
+	}
+	if len(found) == 1 {
+		return found[0], nil
+	} else if found != nil {
+		known = found
+	}
+	return "", i18n.Errorf("--component %s: choose one of %s", name, strings.Join(known, ", "))
+}
+
+func (sc *scope) file() string {
+	return filepath.Join(sc.dir, filepath.FromSlash(config.VariablesFile(sc.environment)))
+}
+
+func (sc *scope) selector() appdir.Selector { return appdir.SelectorOf(sc.dir, sc.environment) }
+
+func (sc *scope) variable(name string) config.Variable {
+	return config.Variable{Component: sc.component, Name: name}
+}
+
+// read returns the text of the file.
+func (sc *scope) read() (string, textfile.Form, error) {
+	text, form, err := textfile.ReadFile(sc.file())
+	if errors.Is(err, fs.ErrNotExist) {
+		return "# The variables of the lab, see roboconf config.\n", textfile.Form{}, nil
+	}
+	if err = cmp.Or(err, form.Err()); err != nil {
+		return "", form, i18n.Errorf("read %s: %w", sc.file(), cli.Cause(err))
+	}
+	return text, form, nil
+}
+
+// written returns the variables of the file.
+func (sc *scope) written() (config.Variables, error) {
+	text, _, err := sc.read()
+	return config.VariablesIn(properties.Parse(text)), err
+}
+
+// edit changes the file, and keeps its encoding and its mode.
+func (sc *scope) edit(change func(text string) string) error {
+	text, form, err := sc.read()
+	if err != nil {
+		return err
+	}
+	file, mode := sc.file(), fs.FileMode(0o644)
+	if info, err := os.Stat(file); err == nil {
+		mode = info.Mode().Perm()
+	}
+	data, _ := form.Encode(change(text))
+	if err := cmp.Or(os.MkdirAll(filepath.Dir(file), 0o755), atomicfile.Write(file, data, mode)); err != nil {
+		return i18n.Errorf("write %s: %w", file, cli.Cause(err))
+	}
+	return nil
+}
+
+func (sc *scope) sayHowToApply() {
+	sc.s.Print("saved in %s; to apply it: %s", sc.file(), sc.selector().Apply())
+}

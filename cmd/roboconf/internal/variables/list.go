@@ -1,0 +1,110 @@
+package variables
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/runtime/build"
+	"github.com/roboconf/workbench/runtime/deployment"
+)
+
+const mask = "********"
+
+// row is a value with the components that get it.
+type row struct {
+	Name       string   `json:"name"`
+	Value      string   `json:"value"`
+	Secret     bool     `json:"secret"`
+	Origin     string   `json:"origin"`
+	Components []string `json:"components"`
+}
+
+func listCommand(sc *scope) *cobra.Command {
+	asJSON := false
+	cmd := &cobra.Command{
+		Use:     "list",
+		Short:   "Show each variable with its origin",
+		Long:    "Shows the variables that the next up or push gives to processes. Secrets, and\nvalues that look like one, are masked.",
+		Example: "  roboconf config list --at prod",
+		Args:    cli.ExactArgs(0),
+		RunE: func(*cobra.Command, []string) error {
+			if err := sc.load(); err != nil {
+				return err
+			}
+			written, err := sc.written()
+			if err != nil {
+				return err
+			}
+			list, mistakes := sc.list(written)
+			if asJSON {
+				return cmp.Or(cli.WriteJSON(sc.s.Out, rowsOf(list), "  "), mistakes)
+			}
+			return cmp.Or(sc.print(rowsOf(list)), mistakes)
+		},
+	}
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	return cmd
+}
+
+// list is build.List for the scope.
+func (sc *scope) list(written config.Variables) ([]build.Variable, error) {
+	source, g := trust.Folder(sc.dir), sc.template.App.Graph
+	list, err := build.List(build.Request{
+		Template: sc.template, Source: source, Project: deployment.ProjectOf(source), Environment: sc.environment,
+		Shell: os.LookupEnv, Variables: written,
+	})
+	return slices.DeleteFunc(list, func(v build.Variable) bool {
+		return sc.component != "" && !slices.Contains(g.Supers(g.Component(v.Component)), g.Component(sc.component))
+	}), err
+}
+
+func rowsOf(list []build.Variable) []row {
+	slices.SortFunc(list, func(a, b build.Variable) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Component, b.Component))
+	})
+	rows := []row{}
+	for _, v := range list {
+		if v.Secret {
+			v.Value = mask
+		}
+		at := slices.IndexFunc(rows, func(r row) bool { return r.Name == v.Name && r.Value == v.Value && r.Origin == v.Origin })
+		if at < 0 {
+			at, rows = len(rows), append(rows, row{Name: v.Name, Value: v.Value, Secret: v.Secret, Origin: v.Origin})
+		}
+		rows[at].Components = append(rows[at].Components, v.Component)
+	}
+	return rows
+}
+
+func (sc *scope) print(rows []row) error {
+	if len(rows) == 0 {
+		sc.s.Print("no variable is set; to set one: %s", sc.selector().CommandWith("config set", "NAME=VALUE"))
+		return nil
+	}
+	var cells [][]string
+	for _, r := range rows {
+		cells = append(cells, []string{r.Name, oneLine(r.Value), strings.Join(r.Components, ", "), r.Origin})
+	}
+	return sc.s.Styles().Table(sc.s.Out, sc.s.Texts("NAME", "VALUE", "COMPONENTS", "ORIGIN"), cells, nil)
+}
+
+// oneLine returns a value for a table.
+func oneLine(value string) string {
+	const widest = 60
+	hidden := func(r rune) bool { return !strconv.IsPrint(r) }
+	if value == "" || value != strings.TrimSpace(value) || strings.ContainsFunc(value, hidden) {
+		value = strconv.Quote(value)
+	}
+	if runes := []rune(value); len(runes) > widest {
+		return string(runes[:widest-1]) + "…"
+	}
+	return value
+}

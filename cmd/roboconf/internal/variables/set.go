@@ -1,0 +1,266 @@
+package variables
+
+import (
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/build"
+	"github.com/roboconf/workbench/runtime/plugin/environ"
+)
+
+// assignment is a variable to be set.
+type assignment struct {
+	name, value string
+	secret      bool
+}
+
+func setCommand(sc *scope) *cobra.Command {
+	secret := false
+	cmd := &cobra.Command{
+		Use:   "set NAME=VALUE... | --secret NAME",
+		Short: "Set variables, or a secret",
+		Long: `Writes variables into the file of the environment or of the lab. With --secret,
+asks for the value or reads it from the standard input, and stores it encrypted
+on the host of the manager; the file only gets a reference.`,
+		Example: "  roboconf config set MODE=production WORKERS=4 --at prod\n" +
+			"  roboconf config set --secret TLS_KEY --component web --at prod < key.pem",
+		Args: cli.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			list, err := parseAssignments(args, secret)
+			if err == nil {
+				err = sc.load()
+			}
+			if err == nil {
+				err = sc.check(list)
+			}
+			if err == nil && secret {
+				list[0].value, err = cli.ReadSecret(cmd.Context(), sc.s, list[0].name)
+			}
+			if err != nil {
+				return err
+			}
+			return sc.set(list)
+		},
+	}
+	cmd.Flags().BoolVar(&secret, "secret", false, "read the value from a prompt or the standard input, and encrypt it")
+	return cmd
+}
+
+// parseAssignments parses the arguments of set. Its errors quote none, because it may be a secret.
+func parseAssignments(args []string, secret bool) (list []assignment, err error) {
+	for k, arg := range args {
+		name, value, has := strings.Cut(arg, "=")
+		switch {
+		case secret && (has || k > 0):
+			return nil, i18n.Errorf("--secret takes one name without a value, because the history of the shell would " +
+				"keep it; type it at the prompt, or pipe it in")
+		case !secret && !has:
+			return nil, i18n.Errorf("argument %d is not NAME=VALUE; put quotes around a value with blanks", k+1)
+		}
+		list = append(list, assignment{name, value, secret})
+	}
+	return list, nil
+}
+
+func importCommand(sc *scope) *cobra.Command {
+	secret := false
+	cmd := &cobra.Command{
+		Use:   "import FILE",
+		Short: "Set the variables of a file such as .env",
+		Long: `Reads a file as Compose reads .env; - is the standard input. Values that look like
+secrets are stored as secrets. Names that the model sets, such as DATABASE_URL,
+are left out; config set overrides them.`,
+		Example: "  roboconf config import .env.production --at prod",
+		Args:    cli.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := sc.load(); err != nil {
+				return err
+			}
+			text, _, err := cli.ReadText(cmd.Context(), sc.s, args[0])
+			if err != nil {
+				return err
+			}
+			values, err := build.ParseDotenv(text, os.LookupEnv)
+			if err != nil {
+				return i18n.Errorf("read %s: %w", args[0], err)
+			}
+			list, err := sc.imported(values, secret)
+			if err == nil && len(list) == 0 {
+				err = i18n.Errorf("%s has no variable to import", args[0])
+			}
+			if err != nil {
+				return err
+			}
+			return sc.set(list)
+		},
+	}
+	cmd.Flags().BoolVar(&secret, "secret", false, "store all values as secrets")
+	return cmd
+}
+
+// imported returns the assignments for the values of a file. A variable that is a secret stays one.
+func (sc *scope) imported(values map[string]string, allSecret bool) (list []assignment, err error) {
+	written, err := sc.written()
+	known, _ := sc.list(written) // the import may be the cure of the mistakes
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		former, has := written[sc.variable(name)]
+		fixed := func(v build.Variable) bool {
+			return v.Name == name && v.Fixed && (sc.component != "" || sc.template.IsProgram(v.Component))
+		}
+		switch value := values[name]; {
+		case !has && slices.ContainsFunc(known, fixed) && !sc.interpolated(name):
+			sc.s.Print("left out %s, because the model sets it; roboconf config set overrides that", name)
+		case len(sc.users(name)) == 0:
+			sc.s.Print("left out %s, because no component would get it", name)
+		default:
+			secret := allSecret || build.LooksSecret(name, value) || model.HasSecretRef(former)
+			list = append(list, assignment{name, value, secret && value != ""})
+		}
+	}
+	return list, err
+}
+
+func (sc *scope) interpolated(name string) bool {
+	t := sc.template
+	return slices.ContainsFunc(t.UsedImages(), func(c string) bool { return t.Images[c].Interpolates(name) })
+}
+
+// users returns the components for which a variable of the scope counts.
+func (sc *scope) users(name string) (components []string) {
+	t := sc.template
+	for _, c := range t.App.Graph.Components() {
+		s, has := t.SettingsOf(c.Name, config.Variables{sc.variable(name): ""})[name]
+		if s.Passed || has && t.Images[c.Name] != nil && t.Images[c.Name].Interpolates(name) {
+			components = append(components, c.Name)
+		}
+	}
+	return components
+}
+
+// check refuses variables that no process can or would get.
+func (sc *scope) check(list []assignment) error {
+	for _, a := range list {
+		switch {
+		case !config.IsVariableName(a.name):
+			return i18n.Errorf("%q cannot be the name of a variable; use letters, digits and _, without ROBOCONF_ first", a.name)
+		case !utf8.ValidString(a.value) || strings.ContainsRune(a.value, 0):
+			return i18n.Errorf("the value of %s is not text in UTF-8; encode it, as with base64", a.name)
+		case len(a.name+"="+a.value) >= environ.MaxVariable:
+			return i18n.Errorf("the value of %s has more than %d KiB", a.name, environ.MaxVariable>>10)
+		case len(sc.users(a.name)) == 0:
+			return i18n.Errorf("no process would get %s, because no component is built or has a source folder; "+
+				"name one with --component", a.name)
+		}
+	}
+	return nil
+}
+
+// set stores the secrets, then writes all lines at once.
+func (sc *scope) set(list []assignment) error {
+	if err := sc.check(list); err != nil {
+		return err
+	}
+	if err := sc.storeSecrets(list); err != nil {
+		return err
+	}
+	err := sc.edit(func(text string) string {
+		for _, a := range list {
+			if a.secret {
+				a.value = model.SecretRef{Name: sc.secretName(a.name)}.String()
+			}
+			text = config.SetVariable(text, sc.variable(a.name), a.value)
+		}
+		return text
+	})
+	if err != nil {
+		return err
+	}
+	for _, a := range list {
+		if users := strings.Join(sc.users(a.name), ", "); a.secret {
+			sc.s.Print("%s is set as a secret for %s", a.name, users)
+		} else {
+			sc.s.Print("%s is set for %s", a.name, users)
+		}
+		if !a.secret && !model.HasSecretRef(a.value) && build.LooksSecret(a.name, a.value) {
+			sc.s.Say("warning: %s looks like a secret, and the file has it in clear; set it again with --secret", a.name)
+		}
+	}
+	sc.sayHowToApply()
+	return nil
+}
+
+// secretName returns the name of a variable in the store of secrets.
+func (sc *scope) secretName(variable string) string {
+	if sc.component == "" {
+		return variable
+	}
+	return sc.component + "." + variable
+}
+
+func (sc *scope) storeSecrets(list []assignment) error {
+	if !slices.ContainsFunc(list, func(a assignment) bool { return a.secret }) {
+		return nil
+	}
+	store, err := sc.host.SecretsOf(sc.cmd, sc.s, sc.dir, sc.environment)
+	for _, a := range list {
+		if err == nil && a.secret {
+			err = store.Set(sc.cmd.Context(), sc.secretName(a.name), a.value)
+		}
+	}
+	return err
+}
+
+func unsetCommand(sc *scope) *cobra.Command {
+	return &cobra.Command{
+		Use:     "unset NAME...",
+		Short:   "Remove variables",
+		Long:    "Removes variables that config has set. A secret stays stored, because what runs\nand roboconf back need it.",
+		Example: "  roboconf config unset DEBUG --at prod",
+		Args:    cli.MinimumNArgs(1),
+		RunE:    func(_ *cobra.Command, names []string) error { return sc.unset(names) },
+	}
+}
+
+func (sc *scope) unset(names []string) error {
+	if err := sc.locate(); err != nil {
+		return err
+	}
+	written, err := sc.written()
+	if _, has := written[sc.variable(names[0])]; err == nil && !has { // else the model may have lost the component
+		err = sc.load()
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if _, has := written[sc.variable(name)]; !has {
+			return i18n.Errorf("%s has no line %s; to see where a value comes from: %s", sc.file(),
+				sc.variable(name).Key(), sc.selector().CommandWith("config", "list"))
+		}
+	}
+	err = sc.edit(func(text string) string {
+		for _, name := range names {
+			text = config.UnsetVariable(text, sc.variable(name))
+		}
+		return text
+	})
+	if err != nil {
+		return err
+	}
+	sc.sayHowToApply()
+	for _, name := range names {
+		for ref := range model.SecretRefs(written[sc.variable(name)]) {
+			sc.s.Print("the secret %s stays stored for earlier releases; roboconf secret remove deletes it", ref.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+package build
+
+import (
+	"errors"
+	"net/url"
+	"regexp"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/dotenv"
+	compose "github.com/compose-spec/compose-go/v2/template"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/textfile"
+)
+
+// errorLine matches the start of the errors in dotenv/parser.go of compose-go, which have no type.
+var errorLine = regexp.MustCompile(`^line (\d+): (unterminated)?`)
+
+// ParseDotenv returns the values that Compose reads in a file of variables. Unlike those of Compose, its errors quote
+// nothing of the file, because that has secrets.
+func ParseDotenv(text string, lookup func(string) (string, bool)) (map[string]string, error) {
+	silenceCompose()
+	values, err := dotenv.ParseWithLookup(strings.NewReader(textfile.EndLines(text)), lookup)
+	if _, required := errors.AsType[*compose.MissingRequiredError](err); err == nil || required {
+		return values, err
+	}
+	switch m := errorLine.FindStringSubmatch(err.Error()); {
+	case m == nil:
+		return nil, i18n.Errorf("a line is incomplete; write NAME=VALUE, with single quotes around a value that has a $")
+	case m[2] != "":
+		return nil, i18n.Errorf("the quote of a value is never closed")
+	default:
+		return nil, i18n.Errorf("line %s is not NAME=VALUE; put quotes around a value of several lines", m[1])
+	}
+}
+
+var (
+	privateName = regexp.MustCompile(`(?i)private|webhook|(^|_)(dsn|auth|keys)$`)
+	longWord    = regexp.MustCompile(`[A-Za-z0-9+]{20,}`)
+	inlineKey   = regexp.MustCompile(`(?i)private.key|(password|pwd|secret|token)"?\s*[=:]`)
+)
+
+// LooksSecret reports whether a variable seems to have a secret: by its name, a password in it, or a long random word.
+func LooksSecret(name, value string) bool {
+	if value == "" || strings.EqualFold(value, "true") || strings.EqualFold(value, "false") {
+		return false
+	}
+	if address, err := url.Parse(value); err == nil && address.User != nil && address.Host != "" {
+		return true
+	}
+	return hasSecretName(name) || privateName.MatchString(name) || inlineKey.MatchString(value) ||
+		strings.ContainsAny(strings.Join(longWord.FindAllString(value, -1), ""), "0123456789")
+}
+
+func hasSecretName(name string) bool {
+	upper := strings.ToUpper(name)
+	return secretName.MatchString(name) && upper != "PWD" && !strings.HasSuffix(upper, "_FILE")
+}

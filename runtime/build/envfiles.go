@@ -1,0 +1,84 @@
+package build
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// labFiles returns the files of variables that only the lab reads, of all components, so that their builds stay equal.
+func (p *project) labFiles() (files []string) {
+	for _, spec := range p.Template.Images {
+		for _, name := range image.LabFiles(spec.Values[image.KeyEnvFiles]) {
+			files = append(files, p.absolute(strings.ReplaceAll(name, "$$", "$")))
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(files)))
+}
+
+// labDigest identifies the variables of a component that reads such a file, so that a plan can say that they changed.
+// It is a digest of their sealed form, which allows no guessing.
+func (c *component) labDigest() string {
+	if len(c.env) == 0 || image.LabFiles(c.spec.Values[image.KeyEnvFiles]) == nil || !c.private {
+		return ""
+	}
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(c.sealed(image.KeyEnvFiles, fmt.Sprintf("%q", c.env)))))
+}
+
+// peek returns the variables of a file that no process gets, so its mistakes do not count.
+func peek(file string) map[string]string {
+	text, _ := readText(file)
+	values, _ := ParseDotenv(text, func(string) (string, bool) { return "", false })
+	return values
+}
+
+// noteEnvFile changes what the plan says about a file.
+func (p *project) noteEnvFile(file string, change func(*template.EnvFile)) {
+	if p.envFiles == nil {
+		p.envFiles = map[string]template.EnvFile{}
+	}
+	note := p.envFiles[p.shown(file)]
+	change(&note)
+	p.envFiles[p.shown(file)] = note
+}
+
+// noteLacking records the names in the files of the lab that a component has no value for.
+func (c *component) noteLacking() {
+	for _, file := range c.unread {
+		for name := range peek(file) {
+			if _, has := c.env[name]; !has && !c.settings[name].Passed && !c.modelSets[name] {
+				c.noteEnvFile(file, func(f *template.EnvFile) {
+					f.Lacking = slices.Compact(slices.Sorted(slices.Values(append(f.Lacking, name))))
+				})
+			}
+		}
+	}
+}
+
+// noteCopiedDotenv records that the image of a component has a .env with secrets.
+func (c *component) noteCopiedDotenv() {
+	if c.build == nil || !filepath.IsAbs(c.build.Context) {
+		return
+	}
+	file, ignore := filepath.Join(c.build.Context, dotenvFile), gitfiles.IgnoreFile
+	values := peek(file)
+	if maps.DeleteFunc(values, func(name, value string) bool { return !LooksSecret(name, value) }); len(values) == 0 {
+		return
+	}
+	_, copied := c.withDotenv.Load(c.build.Context)
+	if !c.options.git {
+		files, err := dockerfile.Open(c.build.Context, c.build.Dockerfile, c.build.Hidden...)
+		copied, ignore = err == nil && takenFiles(files, []string{dotenvFile}) != nil, ".dockerignore"
+	}
+	if copied {
+		c.noteEnvFile(file, func(f *template.EnvFile) { f.CopiedBy, f.IgnoreFile = c.name, ignore })
+	}
+}

@@ -1,0 +1,102 @@
+package build
+
+import (
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// Variable is a variable that the processes of a component get.
+type Variable struct {
+	Component, Name string
+	Value           string // "" for a secret
+	Secret          bool
+	Origin          string // the file that has it, from the project, or OriginModel or OriginShell
+	// Fixed means that the model sets it, whatever a file of variables says.
+	Fixed bool
+}
+
+// Origins of a Variable that are no file.
+const (
+	OriginModel = "model"
+	OriginShell = "shell"
+)
+
+// List returns the variables of all components, except those of their images, in any order. It builds nothing. With an
+// error, which has the mistakes that a plan would report, it still returns all that is known.
+func List(q Request) (list []Variable, err error) {
+	q.Seal = func(string) (string, error) { return "", nil }
+	p, err := load(q)
+	read := maps.Clone(p.components)
+	for _, c := range p.sources {
+		read[c.name] = c
+	}
+	g := q.Template.App.Graph
+	for _, of := range g.Components() {
+		if c := read[of.Name]; c != nil {
+			list = append(list, c.listed()...)
+		} else if !g.IsMachine(of) && !isAbstract(q.Template.App, of.Name) {
+			list = append(list, p.newComponent(of.Name, &image.Spec{}).listed()...)
+		}
+	}
+	return list, err
+}
+
+func (c *component) listed() []Variable {
+	all, g := map[string]Variable{}, c.Template.App.Graph
+	add := func(name, value, origin string, fixed bool) {
+		v := Variable{Component: c.name, Name: name, Value: value, Origin: origin, Fixed: fixed || all[name].Fixed}
+		if c.hasSecret(name, value) {
+			v.Value, v.Secret = "", true
+		}
+		all[name] = v
+	}
+	exports := g.Exports(g.Component(c.name))
+	for name, set := range c.modelSets {
+		if !set || name != strings.ToUpper(name) || !config.IsVariableName(name) {
+			continue
+		}
+		value := "{{" + name + "}}" // only its agent knows it
+		if at := model.Referred(c.name, exports, name); at >= 0 && exports[at].Value.Set {
+			value = exports[at].Value.Text
+		}
+		add(name, value, OriginModel, true)
+	}
+	for name, value := range c.env {
+		add(name, value, c.origins[name], c.has(image.KeyEnv+name) && !c.spec.Interpolates(name))
+	}
+	for name, s := range c.settings {
+		if s.Passed || c.spec.Interpolates(name) && !all[name].Fixed {
+			add(name, s.Value, c.shown(filepath.Join(c.Source, config.VariablesFile(c.Environment))), false)
+		}
+	}
+	return slices.Collect(maps.Values(all))
+}
+
+// hasSecret reports whether a variable is a secret, or was made from one.
+func (c *component) hasSecret(name, value string) bool {
+	for other, part := range c.programOutside {
+		if LooksSecret(other, part) && strings.Contains(value, part) {
+			return true
+		}
+	}
+	return LooksSecret(name, value) || model.HasSecretRef(value) || strings.Contains(value, model.EnvInterpolated)
+}
+
+// originOf returns where a variable of the recipe has its value from.
+func (c *component) originOf(name string) string {
+	_, inShell := c.Shell(name)
+	_, inDotenv := c.dotenv[name]
+	switch asks := c.spec.Interpolates(name); {
+	case asks && inShell:
+		return OriginShell
+	case asks && inDotenv:
+		return dotenvFile
+	}
+	return c.shown(filepath.Join(c.Source, c.spec.File))
+}

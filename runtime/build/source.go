@@ -1,0 +1,105 @@
+package build
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// imported are the variables that a program gets for an imported facet (environment.sh of the package base).
+var imported = map[string][]string{
+	"sql": {"DATABASE_URL"}, "postgres": {"DATABASE_URL"}, "mysql": {"DATABASE_URL"},
+	"cache": {"CACHE_URL", "REDIS_URL"}, "redis": {"CACHE_URL", "REDIS_URL"}, "memcached": {"CACHE_URL"},
+	"amqp": {"AMQP_URL"}, "mqtt": {"MQTT_URL"}, "ldap": {"LDAP_URL", "LDAP_USER", "LDAP_PASSWORD"},
+}
+
+// readSources reads the variables of the components that have a source folder in place of an image. As for an image,
+// the model wins over the files, so that a DATABASE_URL in .env does not lead away from the database of the lab.
+func (p *project) readSources() {
+	for _, name := range slices.Sorted(maps.Keys(p.Template.Sources)) {
+		if isAbstract(p.Template.App, name) {
+			continue
+		}
+		s := p.Template.Sources[name]
+		c := p.newComponent(name, &image.Spec{File: s.Recipe, Values: map[string]string{image.KeyEnvFiles: s.EnvFiles}})
+		c.sourceDir, c.modelSets = filepath.Join(p.Source, s.Dir), modelVariables(p.Template.App.Graph, name)
+		if c.readEnv(); s.EnvFiles != "" {
+			c.readAppJSON()
+		}
+		maps.DeleteFunc(c.env, func(name, _ string) bool { return c.modelSets[name] || !config.IsVariableName(name) })
+		p.sources = append(p.sources, c)
+	}
+}
+
+// isAbstract reports whether a component only has what others that extend it have in common.
+func isAbstract(app *model.Application, component string) bool {
+	for _, i := range model.Walk(app.Instances) {
+		if i.Component == component {
+			return false
+		}
+	}
+	return len(app.Graph.Subs(app.Graph.Component(component))) > 0
+}
+
+// modelVariables returns the names that the exports and imports of a component give to its program.
+func modelVariables(g *model.Graph, component string) map[string]bool {
+	c, names := g.Component(component), map[string]bool{}
+	for _, v := range g.Exports(c) {
+		_, local := model.SplitName(v.Name)
+		names[local] = true
+	}
+	names["PORT"] = names["PORT"] || names["port"]
+	for _, i := range g.Imports(c) {
+		for _, name := range append([]string{i.Name}, imported[i.Prefix]...) {
+			names[name] = true
+		}
+	}
+	return names
+}
+
+// readAppJSON adds the defaults of an app.json (Heroku, "app.json Schema"). Other tools use that name too, so a file or
+// an entry of another form sets nothing.
+func (c *component) readAppJSON() {
+	file := filepath.Join(c.sourceDir, "app.json")
+	text, _ := readText(file)
+	var app struct{ Env map[string]any }
+	_ = json.Unmarshal([]byte(text), &app)
+	for name, entry := range app.Env {
+		if described, is := entry.(map[string]any); is {
+			entry = described["value"]
+		}
+		if value, is := entry.(string); is && c.origins[name] == "" {
+			c.env[name], c.origins[name] = value, c.shown(file)
+		}
+	}
+}
+
+// sealedSources returns template.Lock.Variables.
+func (p *project) sealedSources() (all map[string]model.Env) {
+	for _, c := range p.sources {
+		values := map[string]string{}
+		for name, value := range c.env {
+			if c.settings[name].Passed {
+				continue
+			}
+			if !LooksSecret(name, value) || len(value) < shortestSecret {
+				name, value = model.EnvEncoded+name, base64.StdEncoding.EncodeToString([]byte(name+"="+value))
+			}
+			values[name] = c.sealed(image.KeyEnvFiles, value)
+		}
+		if len(values) == 0 {
+			continue
+		}
+		if all == nil {
+			all = map[string]model.Env{}
+		}
+		all[c.name] = model.NewEnv(values)
+	}
+	return all
+}
