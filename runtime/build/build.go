@@ -164,7 +164,7 @@ func load(q Request) (*project, error) {
 	q.Project, q.Source = realPath(q.Project), realPath(q.Source)
 	p := &project{Request: q, tree: gitfiles.WorkTree(q.Project), components: map[string]*component{}}
 	if err := p.readDotenv(); err != nil {
-		return p, err
+		return nil, err
 	}
 	used := q.Template.UsedImages()
 	for _, name := range used {

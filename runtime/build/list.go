@@ -32,6 +32,9 @@ const (
 func List(q Request) (list []Variable, err error) {
 	q.Seal = func(string) (string, error) { return "", nil }
 	p, err := load(q)
+	if p == nil {
+		return nil, err
+	}
 	read := maps.Clone(p.components)
 	for _, c := range p.sources {
 		read[c.name] = c

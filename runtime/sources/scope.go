@@ -21,7 +21,8 @@ type Scope struct {
 
 type view struct {
 	*gitfiles.View
-	dir string
+	dir      string
+	envFiles []string // they count although no machine gets them
 }
 
 // ScopeOf returns the present scope of the application in a folder; false if it has no source that git sees.
@@ -64,7 +65,7 @@ func scopeOf(ctx context.Context, app string, loaded *load.Result) *Scope {
 		if err != nil { // plans report it; the correction is probably at the top
 			v = gitfiles.TopView()
 		}
-		scope.views = append(scope.views, view{v, s.dir})
+		scope.views = append(scope.views, view{v, s.dir, s.labFiles()})
 	}
 	return scope
 }
@@ -94,7 +95,8 @@ func (s *Scope) InSource(path string, created bool) bool {
 		switch base := filepath.Base(path); {
 		case !inside:
 			return false
-		case v.HasFile(name), v.HasFolder(name), base == ".gitignore", base == gitfiles.IgnoreFile:
+		case v.HasFile(name), v.HasFolder(name), base == ".gitignore", base == gitfiles.IgnoreFile,
+			slices.Contains(v.envFiles, name):
 			return true
 		case !created:
 			return false

@@ -54,14 +54,20 @@ func (s source) query() gitfiles.Query {
 			q.Without = []string{inner}
 		}
 	}
+	q.Without = append(q.Without, s.labFiles()...)
+	return q
+}
+
+// labFiles returns the files with the variables of the lab, in any order.
+func (s source) labFiles() (names []string) {
 	for _, o := range s.loaded.Overlays {
 		if o.Source == s.name {
 			for _, name := range image.LabFiles(o.EnvFiles) {
-				q.Without = append(q.Without, path.Clean(name))
+				names = append(names, path.Clean(name))
 			}
 		}
 	}
-	return q
+	return names
 }
 
 // ofModel returns a function that reports whether a file of the source belongs to a model in the same folder.
