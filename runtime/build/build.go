@@ -53,6 +53,8 @@ type Request struct {
 	Mirrors mirrors.Host
 	// Cache is a folder for what makes the next build faster.
 	Cache string
+	// SeesFiles reports whether a container of an image can mount a path; nil if it always can.
+	SeesFiles func(ctx context.Context, path, image string) (bool, error)
 	// Seal encrypts a value, see secret.Store.Seal.
 	Seal func(value string) (string, error)
 	// Allow returns an error unless builds may use this host in these ways.
@@ -83,7 +85,10 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 		q.Observer.Building(p.routes())
 		defer func() { q.Observer.Built(routes) }()
 	}
-	if err := p.getImages(ctx, e); ctx.Err() != nil {
+	if err = p.getImages(ctx, e); err == nil {
+		err = p.replaceMounts(ctx, e)
+	}
+	if ctx.Err() != nil {
 		return template.Lock{}, ErrInterrupted
 	} else if err != nil {
 		return template.Lock{}, err

@@ -36,6 +36,7 @@ type component struct {
 	folders             []string          // of its anonymous volumes
 	named               []string          // the folders of its named volumes
 	covered             []string          // the folders with any mount
+	copied              map[string]bool   // the targets of mounts that the engine does not see; false for a volume
 
 	binds  []image.Volume // its mounts of this host, with absolute paths
 	rules  []route.Rule

@@ -38,7 +38,7 @@ func (p *project) routes() (list []*route.Route) {
 	var shared []string
 	for _, c := range p.sorted() {
 		for _, v := range c.binds {
-			if !v.ReadOnly {
+			if _, unseen := c.copied[v.Target]; !v.ReadOnly && !unseen {
 				shared = append(shared, realPath(v.Source))
 			}
 		}
@@ -116,11 +116,15 @@ func (c *component) routeProgram(r *route.Route) {
 		r.Sources = append(r.Sources, source)
 	}
 	for _, v := range c.binds {
-		m := route.Mount{Dir: realPath(v.Source), Target: v.Target}
+		copied, unseen := c.copied[v.Target]
+		m := route.Mount{Dir: realPath(v.Source), Target: v.Target, Copied: copied}
 		_, hasDir := route.Inside(m.Target, dir)
 		named := strings.Contains(strings.Join(slices.Concat(c.entrypoint, c.command), " "), m.Target)
 		if info, err := os.Stat(m.Dir); err != nil || !info.IsDir() || !isBelow(c.tree, m.Dir) ||
-			r.Context == "" && !hasDir && !named {
+			!copied && (unseen || r.Context == "" && !hasDir && !named) {
+			if copied {
+				r.Files = append(r.Files, m.Dir)
+			}
 			continue
 		}
 		if r.Mounts = append(r.Mounts, m); m.Target == dir {

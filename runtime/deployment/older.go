@@ -13,13 +13,19 @@ import (
 var (
 	builtOnFallback = regexp.MustCompile(`^(.+) is built on (.+) in place of (\S+), because no registry answers$`)
 	builtOn         = regexp.MustCompile(`^(.+) is built on (\S+)$`)
+	unseenVolume    = regexp.MustCompile(`^the engine does not see (.+), which git lacks: the volume (\S+) replaces it$`)
+	unseenCopy      = regexp.MustCompile(`^(! )?the engine does not see (.+): (.+) gets a copy(?: of|, and .* at (.+) keeps)`)
 )
 
 // templateNotes returns the notes of a template as lines of a plan.
 func templateNotes(t *template.Template) (notes []planline.Line) {
 	for _, note := range t.Notes {
 		line := planline.Notef("%s", note)
-		if strings.HasPrefix(note, template.WarningMark) {
+		if m := unseenCopy.FindStringSubmatch(note); m != nil {
+			line = copyLine(m[1] != "", m[2], m[3], m[4])
+		} else if m := unseenVolume.FindStringSubmatch(note); m != nil {
+			line = planline.Notef("the engine does not see %s, which git lacks: the volume %s replaces it", m[1], m[2])
+		} else if strings.HasPrefix(note, template.WarningMark) {
 			line.Kind = planline.Warning
 		} else if m := builtOnFallback.FindStringSubmatch(note); m != nil {
 			line = planline.Notef("%s is built on %s", m[1], i18n.Textf("%s in place of %s, because no registry answers", m[2], m[3]))
@@ -29,4 +35,16 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 		notes = append(notes, line)
 	}
 	return notes
+}
+
+// copyLine words the note about a mount that became a copy.
+func copyLine(warning bool, source, component, volume string) planline.Line {
+	text := i18n.Textf("the engine does not see %s: %s gets a copy of the files that git sees", source, component)
+	switch {
+	case volume != "":
+		return planline.Warningf("%s; the volume at %s keeps their first version", text, volume)
+	case warning:
+		return planline.Warningf("%s; what it writes there is not shared, and ends with its container", text)
+	}
+	return planline.Notef("%s", text)
 }

@@ -1,0 +1,205 @@
+package build
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/build/snapshot"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+)
+
+// emptyFolder is in the context of a mountLayer. A new volume gets the owner of the folder that the image has there.
+const emptyFolder = ".roboconf-empty"
+
+// mountLayer is what an image gets in place of its mounts.
+type mountLayer struct {
+	files  map[string]gitfiles.File // by their names in the work tree
+	copies [][2]string              // source and target, outer folders first
+	hidden []string                 // folders whose content a mount would hide
+}
+
+// replaceMounts copies the mounted files of the project into the images, if the engine does not see them.
+func (p *project) replaceMounts(ctx context.Context, e Engine) error {
+	mounting := slices.DeleteFunc(p.sorted(), func(c *component) bool { return c.projectMounts() == nil })
+	if len(mounting) == 0 || p.SeesFiles == nil {
+		return nil
+	}
+	first := mounting[0] // a file is asked for, because docker run -v leaves empty folders on such an engine
+	if sees, err := p.SeesFiles(ctx, filepath.Join(p.Source, first.spec.File), first.config.ID); sees || err != nil {
+		return err
+	}
+	files, err := gitfiles.Query{Dir: p.tree, Also: p.Source}.Files(ctx)
+	if err != nil {
+		return err
+	}
+	for _, c := range mounting {
+		layer := c.planLayer(files)
+		if err := p.err(); err != nil {
+			return err
+		}
+		if err := c.addLayer(ctx, e, layer); err != nil {
+			return i18n.Errorf("%s: copy the mounted files into the image: %w", c.place(image.KeyVolumes), err)
+		}
+	}
+	return nil
+}
+
+// projectMounts returns the mounts of paths in the work tree, sorted by target.
+func (c *component) projectMounts() (list []image.Volume) {
+	for _, folder := range slices.Sorted(slices.Values(c.covered)) {
+		v, err := image.ParseVolume(c.container[model.DockerMountPrefix+folder])
+		if v.Source = realPath(v.Source); err == nil && v.Kind == image.Bind && isBelow(c.tree, v.Source) {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
+// filesAt returns the files that a mount of a path copies. Those of the model and secrets in .env are left out.
+func (p *project) filesAt(source string, all []gitfiles.File) []gitfiles.File {
+	return slices.DeleteFunc(slices.Clone(all), func(f gitfiles.File) bool {
+		file := filepath.Join(p.tree, f.Name)
+		return !isBelow(source, file) || path.Base(f.Name) == ".env" && !f.Tracked || isBelow(p.Cache, file) ||
+			p.Source != p.Project && isBelow(p.Source, file) && !isBelow(p.Source, source)
+	})
+}
+
+// hasContent reports whether a file does more than keep its folder in git.
+func hasContent(f gitfiles.File) bool {
+	return !slices.Contains([]string{".gitkeep", ".keep", ".gitignore"}, path.Base(f.Name))
+}
+
+// planLayer turns each mount of the project into a copy or a volume, and says so in the plan.
+func (c *component) planLayer(all []gitfiles.File) mountLayer {
+	layer := mountLayer{files: map[string]gitfiles.File{}}
+	c.copied = map[string]bool{}
+	for _, v := range c.projectMounts() {
+		name, _ := filepath.Rel(c.tree, v.Source) // it is below
+		key, files := model.DockerMountPrefix+v.Target, c.filesAt(v.Source, all)
+		info, err := os.Stat(v.Source)
+		switch isFile := err == nil && !info.IsDir(); {
+		case isFile && len(files) == 0:
+			c.fail(image.KeyVolumes, "the engine does not see %s, and it is not copied because git lacks it; "+
+				"share the project with the engine, or pass the file with a key file.PATH", c.shown(v.Source))
+		case !isFile && !slices.ContainsFunc(files, hasContent):
+			c.copied[v.Target] = false
+			volume := "project-" + slug(name)
+			_, rest, _ := strings.Cut(c.container[key], ":")
+			c.container[key], c.named = volume+":"+rest, append(c.named, v.Target)
+			layer.copies = append(layer.copies, [2]string{emptyFolder, v.Target})
+			c.notes = append(c.notes, fmt.Sprintf(
+				"the engine does not see %s, which git lacks: the volume %s replaces it", c.shown(v.Source), volume))
+		default:
+			delete(c.container, key)
+			c.copied[v.Target] = true
+			layer.copies = append(layer.copies, [2]string{filepath.ToSlash(name), v.Target})
+			for _, f := range files {
+				layer.files[f.Name] = f
+			}
+			// What a build installs there stays, because the project's own dependencies are not copied.
+			if !isFile && !c.built && !slices.ContainsFunc(c.folders, func(f string) bool { return isBelow(v.Target, f) }) {
+				layer.hidden = append(layer.hidden, v.Target)
+			}
+			c.notes = append(c.notes, c.copyNote(v))
+		}
+	}
+	return layer
+}
+
+// copyNote says how a copy differs from a mount.
+func (c *component) copyNote(v image.Volume) string {
+	source := c.shown(v.Source)
+	for _, folder := range slices.Concat(c.named, c.folders, c.config.Volumes) {
+		if isBelow(folder, v.Target) {
+			return template.WarningMark + fmt.Sprintf(
+				"the engine does not see %s: %s gets a copy, and the volume at %s keeps its first version",
+				source, c.name, folder)
+		}
+	}
+	if v.ReadOnly {
+		return fmt.Sprintf("the engine does not see %s: %s gets a copy of the files that git sees", source, c.name)
+	}
+	return template.WarningMark + fmt.Sprintf("the engine does not see %s: %s gets a copy of the files that git sees; "+
+		"what it writes there is not shared, and ends with its container", source, c.name)
+}
+
+// dockerfile returns the instructions that add the layer to an image with a user. COPY expands variables and quotes
+// also in JSON, and its source is a pattern ("COPY" in the Dockerfile reference).
+func (l mountLayer) dockerfile(from, user string) string {
+	list := func(items ...string) string {
+		text, _ := json.Marshal(items) // strings have no error
+		return string(text) + "\n"
+	}
+	word := strings.NewReplacer(`\`, `\\`, `$`, `\$`, `'`, `\'`, `"`, `\"`).Replace
+	pattern := strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]").Replace
+	text, user := "FROM "+from+"\n", cmp.Or(user, "0")
+	if l.hidden != nil {
+		text += "USER 0\nRUN " + list(append([]string{"rm", "-rf", "--"}, l.hidden...)...) + "USER " + user + "\n"
+	}
+	for _, c := range l.copies {
+		text += "COPY --chown=" + user + " " + list(word(pattern(c[0])), word(c[1]))
+	}
+	return text
+}
+
+// addLayer replaces the image of the component. The same files give the same image.
+func (c *component) addLayer(ctx context.Context, e Engine, l mountLayer) error {
+	root := filepath.Join(c.Cache, "mounts", slug(c.name))
+	s, err := snapshot.Open(ctx, root, c.tree, func() {})
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	byName := func(a, b gitfiles.File) int { return strings.Compare(a.Name, b.Name) }
+	if err := s.Update(ctx, slices.SortedFunc(maps.Values(l.files), byName)); err != nil {
+		return err
+	}
+	ownName := func(tag string) string { return strings.Replace(tag, ":", ".files:", 1) }
+	j := &job{project: c.project, engine: e, label: c.name, progress: func(i18n.Text) {}}
+	j.tags = func(id string) []string { return []string{ownName(c.tagFor(id))} }
+	fingerprint := fmt.Sprintf("%x", sha256.Sum256([]byte(l.dockerfile(c.config.ID, c.config.User)+s.Digest())))
+	id, err := j.reuse(ctx, s.Image(fingerprint))
+	if id == "" && err == nil {
+		c.Progress(i18n.Textf("copying the mounted files of %s into its image", c.name))
+		id, err = c.buildLayer(ctx, j, l, s.Dir())
+	}
+	if err != nil {
+		return err
+	}
+	c.tag, c.config.ID = j.tags(id)[0], id
+	err = errors.Join(s.Remember(fingerprint, id), snapshot.RemoveUnused(root),
+		e.KeepTags(ctx, ownName(c.tagPrefix()), KeptImages))
+	if err != nil {
+		c.Progress(i18n.FromError(err)) // the image is good, and the next build tries again
+	}
+	return nil
+}
+
+func (c *component) buildLayer(ctx context.Context, j *job, l mountLayer, dir string) (id string, err error) {
+	if err := os.MkdirAll(filepath.Join(dir, emptyFolder), 0o755); err != nil {
+		return "", err
+	}
+	defer os.Remove(filepath.Join(dir, emptyFolder))
+	b := docker.Build{Context: dir, Whole: true, Platform: c.platform, Text: l.dockerfile(c.tag, c.config.User)}
+	id, err = j.engine.Build(ctx, b, j.tags, j.progress)
+	if _, failed := errors.AsType[*docker.BuildError](err); failed && l.hidden != nil { // the image may have no rm
+		l.hidden = nil
+		return c.buildLayer(ctx, j, l, dir)
+	}
+	return id, err
+}
