@@ -194,6 +194,11 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	}
 	if o.HostConfig = &host; s.runsImage() {
 		s.adaptToImage(&o, k)
+		if host.ReadonlyRootfs && !near {
+			for _, folder := range copiedFolders {
+				host.Mounts = append(host.Mounts, mount.Mount{Type: mount.TypeVolume, Target: folder})
+			}
+		}
 	}
 	return o
 }
@@ -368,7 +373,7 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 	}
 	if len(files) > 0 {
 		h.step("write the user data")
-		if err := e.put(ctx, there.ID, files...); err != nil {
+		if err := there.put(ctx, files); err != nil {
 			return err
 		}
 	}

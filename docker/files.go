@@ -3,6 +3,7 @@ package docker
 import (
 	"archive/tar"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"path"
@@ -53,9 +54,30 @@ type file struct {
 
 // put copies files into a container, with their parent folders. The container may be running or not.
 func (e *Engine) put(ctx context.Context, id string, files ...file) error {
+	return e.putBelow(ctx, id, "/", files...)
+}
+
+// copiedFolders get the agent and its user data. They are volumes if the root is read-only, because an engine then
+// copies only into volumes (containerExtractToDir in daemon/archive.go of moby).
+var copiedFolders = []string{imageAgentFolder, path.Dir(userDataPath)}
+
+// put copies files into a machine.
+func (i inspected) put(ctx context.Context, files []file) (err error) {
+	if i.HostConfig == nil || !i.HostConfig.ReadonlyRootfs {
+		return i.engine.put(ctx, i.ID, files...)
+	}
+	for _, f := range files {
+		dir, name := path.Split(f.path)
+		f.path = name
+		err = errors.Join(err, i.engine.putBelow(ctx, i.ID, dir, f))
+	}
+	return err
+}
+
+func (e *Engine) putBelow(ctx context.Context, id, dir string, files ...file) error {
 	read, write := io.Pipe()
 	go func() { write.CloseWithError(archive(write, files)) }()
-	_, err := e.api.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: "/", Content: read})
+	_, err := e.api.CopyToContainer(ctx, id, client.CopyToContainerOptions{DestinationPath: dir, Content: read})
 	read.CloseWithError(context.Canceled) // ends the writer in any case
 	return err
 }

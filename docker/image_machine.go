@@ -76,7 +76,7 @@ func (e *Engine) mounts(ctx context.Context, k target.Key, volumes []image.Volum
 			}
 			m.Type, m.Source, m.VolumeOptions = mount.TypeVolume, made[0].Source, &mount.VolumeOptions{NoCopy: v.NoCopy}
 		} else if _, err := os.Stat(v.Source); errors.Is(err, fs.ErrNotExist) { // as Compose does, but not for root
-			if err := os.MkdirAll(v.Source, 0o755); err != nil {
+			if err := os.MkdirAll(v.Source, 0o755); err != nil && e.shows(ctx) { // a virtual machine may have it
 				return nil, &target.Error{Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Invalid, Err: err}
 			}
 		}

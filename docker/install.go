@@ -130,12 +130,16 @@ func imageChanges(role string, packages []string) []string {
 	}
 }
 
-// installScript installs PACKAGES. It uses the mirrors of this host only for an image of the same release. Services
-// are not started. Temporary files of apt are in the scratch folder.
-const installScript = `set -e
+// chooseMirrors begins a script that runs apt.
+const chooseMirrors = `set -e
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C APT_CONFIG=` + scratch + `/apt.conf
 . /etc/os-release
 if [ "$ID $VERSION_CODENAME" != "$RELEASE" ]; then rm -rf ` + scratch + `/etc/apt; cp -r /etc/apt ` + scratch + `/etc/; fi
+`
+
+// installScript installs PACKAGES. It uses the mirrors of this host only for an image of the same release. Services
+// are not started. Temporary files of apt are in the scratch folder.
+const installScript = chooseMirrors + `
 policy=/usr/sbin/policy-rc.d
 if [ -e $policy ]; then policy=; else printf '#!/bin/sh\nexit 101\n' >$policy; chmod 755 $policy; fi
 mkdir -p /usr/share/man/man1 /usr/share/man/man8

@@ -114,6 +114,7 @@ func (e *Engine) RemoveNetwork(ctx context.Context, deployment string) error {
 		return nil
 	}
 	if err == nil {
+		e.removeProbe(ctx, deployment)
 		_, err = e.api.NetworkRemove(ctx, there.Network.ID, client.NetworkRemoveOptions{})
 	}
 	switch {
@@ -146,8 +147,8 @@ func (w route) apart() i18n.Text {
 	return ""
 }
 
-// Apart returns why the containers of a network cannot reach programs on this host; "" when they can, at the address
-// of the gateway.
+// Apart returns why the containers of a network cannot reach programs on this host; "" when only a firewall could
+// keep them from the gateway, see TryAgent.
 func (e *Engine) Apart(ctx context.Context, n Network) (i18n.Text, error) {
 	w := route{host: e.host}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())

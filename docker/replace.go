@@ -64,7 +64,7 @@ func (h *Handler) retire(ctx context.Context, c inspected) error {
 	for _, m := range c.Mounts {
 		switch {
 		case m.Type != mount.TypeVolume || !anonymous.MatchString(m.Name):
-		case replaced && m.Destination != agentData:
+		case replaced && m.Destination != agentData && !slices.Contains(copiedFolders, m.Destination):
 			volumes[m.Destination] = m.Name
 		default:
 			unused = append(unused, m.Name)

@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"context"
 	"crypto/sha256"
-	"debug/elf"
 	"encoding/hex"
 	"io"
 	"net"
@@ -12,7 +11,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/moby/moby/api/types/container"
@@ -21,6 +19,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 )
 
 // SidecarDir is the folder in a sidecar container whose content survives the container.
@@ -61,7 +60,11 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 	if err != nil {
 		return nil, err
 	}
-	alone, err := standalone(file)
+	processor, err := e.Processor(ctx)
+	if err != nil {
+		return nil, err
+	}
+	alone, err := standalone(file, processor)
 	if err != nil {
 		return nil, err
 	}
@@ -90,13 +93,6 @@ func (e *Engine) runSidecar(ctx context.Context, name string, o SidecarOptions) 
 
 // create creates the image, the volume and the container.
 func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOptions) error {
-	version, err := b.engine.api.ServerVersion(ctx, client.ServerVersionOptions{})
-	if err == nil {
-		err = p.suits(version.Arch)
-	}
-	if err != nil {
-		return err
-	}
 	o.Progress.say("starting %s in a container next to the machines", filepath.Base(p.file))
 	labels := map[string]string{LabelDeployment: o.Deployment, LabelRole: "broker", labelProgram: p.sum}
 	image := Image{Tag: besideImage(o.Deployment)}
@@ -107,7 +103,7 @@ func (b *Sidecar) create(ctx context.Context, p static, in string, o SidecarOpti
 	if _, err := b.engine.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: b.Name, Labels: labels}); err != nil {
 		return err
 	}
-	_, err = b.engine.createContainer(ctx, client.ContainerCreateOptions{
+	_, err := b.engine.createContainer(ctx, client.ContainerCreateOptions{
 		Name: b.Name,
 		Config: &container.Config{
 			Image: image.Tag, Labels: labels, Entrypoint: append([]string{b.program}, o.Program[1:]...),
@@ -169,40 +165,24 @@ func besideImage(deployment string) string { return "roboconf/beside:" + strings
 // static is a statically linked program.
 type static struct {
 	file string
-	sum  string      // checksum of the file
-	of   elf.Machine // processor architecture
+	sum  string // checksum of the file
 }
 
 // standalone checks that a program is statically linked.
-func standalone(file string) (static, error) {
+func standalone(file, processor string) (static, error) {
+	if err := linuxbin.Check(file, processor); err != nil {
+		return static{}, err
+	}
 	f, err := os.Open(file)
 	if err != nil {
 		return static{}, err
 	}
 	defer f.Close()
-	parts, err := elf.NewFile(f)
-	if err != nil {
-		return static{}, i18n.Errorf("%s is not a Linux program: %w; use roboconf on Linux, or --machines processes", file, err)
-	}
-	if slices.ContainsFunc(parts.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
-		return static{}, i18n.Errorf("%s is dynamically linked, but the container has no libraries; build it "+
-			"with CGO_ENABLED=0 (as make build does)", file)
-	}
 	h := sha256.New()
-	if _, err := io.Copy(h, io.NewSectionReader(f, 0, 1<<62)); err != nil {
+	if _, err := io.Copy(h, f); err != nil {
 		return static{}, i18n.Errorf("read %s: %w", file, err)
 	}
-	return static{file, hex.EncodeToString(h.Sum(nil)[:12]), parts.Machine}, nil
-}
-
-// suits returns an error if the program is for another processor than that of the engine. An unknown name of the
-// processor is accepted.
-func (p static) suits(engine string) error {
-	known := map[string]elf.Machine{"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64}
-	if wanted, is := known[engine]; is && wanted != p.of {
-		return i18n.Errorf("the program is for another processor than that of the engine (%s); use a roboconf for that processor", engine)
-	}
-	return nil
+	return static{file, hex.EncodeToString(h.Sum(nil)[:12])}, nil
 }
 
 // lone writes a file system that contains only one program.

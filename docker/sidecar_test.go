@@ -1,13 +1,8 @@
 package docker
 
 import (
-	"bytes"
-	"debug/elf"
-	"encoding/binary"
 	"errors"
 	"net/netip"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -37,47 +32,6 @@ func TestTheLastAddressOfASubnet(t *testing.T) {
 	} {
 		if got := last(netip.MustParsePrefix(subnet)); got.String() != want {
 			t.Errorf("%s: %s, want %s", subnet, got, want)
-		}
-	}
-}
-
-func TestWhatRunsWhereNothingElseIs(t *testing.T) {
-	text := filepath.Join(t.TempDir(), "script")
-	if err := os.WriteFile(text, []byte("#!/bin/sh\n"), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := standalone(text); err == nil || !strings.Contains(err.Error(), "not a Linux program") {
-		t.Errorf("a script: %v", err)
-	}
-	var dynamic bytes.Buffer // the smallest program that names a loader
-	header := elf.Header64{Version: 1, Phoff: 64, Ehsize: 64, Phentsize: 56, Phnum: 1}
-	copy(header.Ident[:], elf.ELFMAG+"\x02\x01\x01") // 64 bits, little-endian, version 1
-	err := errors.Join(
-		binary.Write(&dynamic, binary.LittleEndian, header),
-		binary.Write(&dynamic, binary.LittleEndian, elf.Prog64{Type: uint32(elf.PT_INTERP)}),
-	)
-	if err := errors.Join(err, os.WriteFile(text, dynamic.Bytes(), 0o755)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := standalone(text); err == nil || !strings.Contains(err.Error(), "CGO_ENABLED=0") {
-		t.Errorf("a program with libraries: %v", err)
-	}
-}
-
-func TestProgramsOfAnotherProcessor(t *testing.T) {
-	for _, c := range []struct {
-		of     elf.Machine
-		engine string
-		fits   bool
-	}{
-		{elf.EM_X86_64, "amd64", true},
-		{elf.EM_X86_64, "arm64", false},
-		{elf.EM_AARCH64, "arm64", true},
-		{elf.EM_AARCH64, "amd64", false},
-		{elf.EM_RISCV, "riscv64", true}, // an unknown architecture is tried
-	} {
-		if err := (static{of: c.of}).suits(c.engine); (err == nil) != c.fits {
-			t.Errorf("%s on %s: %v", c.of, c.engine, err)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 		secrets = o.Secrets().Value
 	}
 	if name == "" {
-		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx, "", nil, false, secrets)
+		out.Where, out.Needs = g.Options.Platforms.Find(q.Machines).Check(ctx, "", nil, false, secrets, g.Options.Programs())
 		if t, err := deployment.ReadTemplate(dir, ""); err == nil { // the plan reports errors
 			out.Targets = g.Options.Platforms.CheckTargets(t.Targets, os.LookupEnv, secrets)
 		}
@@ -98,7 +98,7 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 		ctx, cancel = context.WithTimeout(ctx, api.AnswerTimeout)
 		defer cancel()
 	}
-	out.Where, out.Needs = p.Check(ctx, name, e.Target, q.Named, secrets)
+	out.Where, out.Needs = p.Check(ctx, name, e.Target, q.Named, secrets, g.Options.Programs())
 	return out, nil
 }
 

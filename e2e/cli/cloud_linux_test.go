@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -20,6 +21,7 @@ import (
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/sys/freeport"
 	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/elftest"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
 	"github.com/roboconf/workbench/runtime/deployment"
@@ -46,7 +48,7 @@ func newAmazon(t *testing.T) *amazon {
 	a := &amazon{machines: t.TempDir(), dir: filepath.Join(t.TempDir(), "shop")}
 	t.Cleanup(func() { testenv.KeepLogs(t, a.machines) })
 	copyPrograms(t, a.machines, "roboconf")
-	clitest.Write(t, filepath.Join(a.machines, "roboconf-agent"), "the machines have their agent")
+	elftest.Write(t, filepath.Join(a.machines, "roboconf-agent"), runtime.GOARCH) // the machines have their agent
 	fake := exec.Command(e2e.Program(t, "ec2fake"), "-machine", cloudMachine)
 	fake.Env = append(os.Environ(), "MACHINES="+a.machines, "XDG_STATE_HOME="+t.TempDir(), noMetadata)
 	in, wrongIn := fake.StdinPipe()

@@ -63,7 +63,7 @@ func TestHost(t *testing.T) {
 	program := filepath.Join(dir, "roboconf")
 	for _, name := range []string{"program-1", "program-2"} {
 		write(t, program, "#!/bin/sh\necho "+name+"; printf '%s|' \"$@\"; head -c 4; echo complaint >&2; exit 3\n")
-		if err := c.Install(t.Context(), name, program); err != nil {
+		if err := c.Install(t.Context(), name, map[string]string{"roboconf": program}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -155,7 +155,7 @@ func TestArchiveThatIsCutShort(t *testing.T) {
 	c, _ := hostHere(t, "head -c 512 | ") // the header of the first file
 	dir := t.TempDir()
 	write(t, filepath.Join(dir, "roboconf"), "")
-	if err := c.Install(t.Context(), "program-1", filepath.Join(dir, "roboconf")); err == nil {
+	if err := c.Install(t.Context(), "program-1", map[string]string{"roboconf": filepath.Join(dir, "roboconf")}); err == nil {
 		t.Error("install takes half of an archive")
 	}
 	st, err := c.Inspect(t.Context(), "staging/shop")

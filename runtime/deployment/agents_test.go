@@ -4,7 +4,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -12,6 +11,8 @@ import (
 	"testing/fstest"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
+	"github.com/roboconf/workbench/internal/testing/elftest"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -36,17 +37,11 @@ func TestAgentForAnotherProcessor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := Record{Dir: filepath.Join(o.Root, "any")}
-	file := f.ForPlatform().AgentFile(c.processor)
+	file := o.Programs().UserFile(linuxbin.Agent, c.processor)
 	if err := changes.refuse(); err == nil || !strings.Contains(err.Error(), file) {
 		t.Errorf("machines without an agent: %v", err)
 	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte("other"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	elftest.Write(t, file, c.processor)
 	if changes, err = Preview(soon(t), o, release.Wanted{}); err != nil || changes.refuse() != nil {
 		t.Errorf("with the agent: %v, %v", err, changes.refuse())
 	}

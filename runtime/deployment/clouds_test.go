@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/testing/elftest"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/release"
@@ -165,9 +167,7 @@ func inCloud(t *testing.T) (*cloudOfTest, Options) {
 	o := ground(t, "hello")
 	t.Cleanup(func() { clean(t, o) })
 	o.Agent = []string{filepath.Join(t.TempDir(), "roboconf")}
-	if err := os.WriteFile(filepath.Join(filepath.Dir(o.Agent[0]), platform.AgentProgram), []byte("an agent"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	elftest.Write(t, o.Agent[0]+"-agent", runtime.GOARCH)
 	o.Machines, o.Recipes, o.Environment, o.Secret = cloud.Kind, Run, "amazon", platform.OwnSecret
 	o.Target = map[string]string{
 		"handler": ec2.Name, target.ManagerAddress: "127.0.0.1:0", "ec2.secret.key": "${secret:cloud}", "ec2.instance.type": "t3.small", "ec2.ami": "general",

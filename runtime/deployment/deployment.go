@@ -227,6 +227,7 @@ func (s *Running) start(ctx context.Context) (err error) {
 	if err := s.chooseEngine(ctx); err != nil {
 		return err
 	}
+	s.programs = s.opt.Programs()
 	s.provider = s.openProvider(s.opt.Progress)
 	reached, err := s.provider.Prepare(ctx)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -33,7 +34,19 @@ func (f Record) ForPlatform() platform.Deployment {
 	return platform.Deployment{
 		Domain: f.Domain, Dir: f.Dir, Target: f.Target, Origin: f.origin(nil), Engine: f.Engine, Recipes: f.Recipes,
 		End: f.removal, Term: f.Takeover.Term, Secrets: f.machineSecrets(platform.OwnSecret),
+		Programs: f.programs, Reached: f.Address != "" && f.Broker != brokers.Sidecar,
 	}
+}
+
+// Programs returns the Linux programs for machines.
+func (o Options) Programs() linuxbin.Finder { return linuxbin.New(o.Agent, o.Root, o.Progress) }
+
+// CheckSystem returns an error if no manager runs on a system, as Go calls it.
+func CheckSystem(system string) error {
+	if system == "windows" {
+		return i18n.Errorf("on Windows, roboconf edits and simulates; to run applications, install roboconf for Linux in WSL2")
+	}
+	return nil
 }
 
 // openProvider returns what makes the machines of the deployment. The caller closes it. progress may be nil.

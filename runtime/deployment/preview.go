@@ -107,6 +107,7 @@ func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan,
 
 // previewFor compares an application with the files of the options.
 func (f Record) previewFor(ctx context.Context, o Options, app api.App, w release.Wanted) (Plan, error) {
+	f.programs = o.Programs()
 	source, inspected := f.Source, f
 	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
 		f.Source, f.draftOf, inspected.Target = o.Draft, source, maps.Clone(f.Target)

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/deployment/release"
@@ -77,6 +78,7 @@ type Record struct {
 	Application
 	platforms  platform.Registry // see Host
 	drivers    brokers.Drivers
+	programs   linuxbin.Finder        // zero unless this process plans or manages it
 	live       *managerd.Manager      // nil unless this process manages it
 	tracker    *release.Tracker[Plan] // the same
 	unadmitted bool                   // see Options

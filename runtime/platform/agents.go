@@ -1,21 +1,26 @@
 package platform
 
 import (
+	"context"
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// AgentProgram is the name of the agent's own program, beside that of the workbench. It is a quarter of its size.
-const AgentProgram = "roboconf-agent"
-
-// AgentFile returns where the user keeps the agent for another processor than that of this host. It need not exist.
-func (d Deployment) AgentFile(processor string) string {
-	return filepath.Join(filepath.Dir(filepath.Dir(d.Dir)), "agents", AgentProgram+"-linux-"+processor)
+// CheckAgent returns why there is no agent for a processor, which is "" if it is not known. It may build the agent.
+func (d Deployment) CheckAgent(ctx context.Context, processor string) (err error) {
+	switch {
+	case d.Programs.Own == nil:
+	case processor == "":
+		err = d.Programs.FindUsual(ctx, linuxbin.Agent, linuxbin.Workbench)
+	default:
+		_, err = d.Programs.Agent(ctx, processor)
+	}
+	return err
 }
 
 // SplitAgent returns the program of agents and its arguments, as properties have them. agent may be nil.

@@ -7,6 +7,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/target"
@@ -27,8 +28,13 @@ type Check struct {
 // environment is "" and has no targets.
 func (p Platform) Check(
 	ctx context.Context, environment string, targets map[string]string, named bool, secrets Secrets,
+	programs linuxbin.Finder,
 ) (where i18n.Text, needs []api.Requirement) {
-	provider := p.Open(Deployment{Target: targets, Secrets: secrets})
+	d := Deployment{Target: targets, Secrets: secrets}
+	if named { // a build takes time
+		d.Programs = programs
+	}
+	provider := p.Open(d)
 	defer provider.Close()
 	var places []i18n.Text
 	for element, properties := range target.Each(targets) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
@@ -84,6 +85,11 @@ type Deployment struct {
 	Recipes string            // Run or Simulated
 	Term    target.Term       // of its manager
 	Secrets Secrets
+
+	// Programs has the agents of machines. It is zero where none are planned or created.
+	Programs linuxbin.Finder
+	// Reached is set if the way of the machines to their broker is settled, so that Prepare need not try it.
+	Reached bool
 
 	Progress func(i18n.Text) // may be nil
 	// End returns when the manager removes the machines of a target; zero for never. It may be nil.

@@ -43,7 +43,7 @@ const (
 	clouds = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "
 	system = `
 		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
-		internal/sys/freeport internal/secretenv
+		internal/sys/freeport internal/sys/linuxbin internal/secretenv
 		internal/sys/procmark internal/shellword internal/codec/wal `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
@@ -195,6 +195,7 @@ var mayReach = []importRule{
 	{"internal/sys/filelock", leaf, ""},
 	{"internal/sys/freeport", leaf, ""},
 	{"internal/gitfiles", "it lists files for models, builds and watchers", "model/source model/textfile"},
+	{"internal/testing/elftest", leaf, ""},
 	{"internal/testing/golden", leaf, ""},
 	{"internal/i18n", leaf, ""},
 	{"internal/codec/javaprops", leaf, ""},
@@ -203,6 +204,7 @@ var mayReach = []importRule{
 	{"internal/notify/webhook", "it posts messages; the caller knows who asked for them", ""},
 	{"internal/parallel", leaf, ""},
 	{"internal/codec/phrase", leaf, ""},
+	{"internal/sys/linuxbin", leaf, ""},
 	{"internal/sys/procmark", leaf, ""},
 	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},

@@ -62,6 +62,10 @@ const usualConfig = "/etc/roboconf-agent/agent.properties"
 // Run runs the program until the context ends and the agent has drained (LC-105). It returns the exit code.
 func (p *Program) Run(ctx context.Context) int {
 	debug.SetGCPercent(25) // an agent needs 1 MiB; by default, it would grow to 4 MiB before garbage is collected
+	if address := os.Getenv(pid1.ProbeVariable); address != "" {
+		fmt.Fprintln(p.Out, pid1.Probe(address))
+		return Fine
+	}
 	if pid1.Wanted() {
 		return pid1.Run()
 	}

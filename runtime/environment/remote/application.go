@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -51,6 +51,7 @@ type Options struct {
 	Committed time.Time // orders programs with one version of the API
 	Quiet     bool      // ssh asks nothing, because the terminal shows something else
 	Platforms platform.Registry
+	Programs  linuxbin.Finder
 	Glance    bool // nothing is installed: a host with an older program cannot be asked
 	Progress  func(i18n.Text)
 	// CommandLine returns a command about the application, as its user would type it.
@@ -110,12 +111,12 @@ func (r *Application) install(ctx context.Context) error {
 	if r.Glance {
 		return api.ErrOldManager.Errorf("its manager is an older version")
 	}
-	programs, err := r.programs(r.state.System)
+	programs, err := r.programs(ctx, r.state.System)
 	if err != nil {
 		return err
 	}
 	r.Progress(i18n.Textf("copying roboconf to %s", r.conn.String()))
-	return r.conn.Install(ctx, own, programs...)
+	return r.conn.Install(ctx, own, programs)
 }
 
 // admit gives the manager access to the hosts. One that does not answer may have it already, or is not needed.
@@ -185,31 +186,38 @@ func (r *Application) source() string { return path.Join(r.state.Root, "applicat
 // folder is the name of its files there.
 func (r *Application) folder() string { return path.Join(r.env.Name, url.PathEscape(r.name)) }
 
-// systems are the names of uname, by those of Go.
-var systems = map[string]string{"linux/amd64": "Linux x86_64", "linux/arm64": "Linux aarch64"}
-
-// programs returns the files of the programs for a system.
-func (r *Application) programs(system string) ([]string, error) {
-	self, err := os.Executable()
-	if err != nil {
+// programs returns the files for a host, by their names there. system is the output of uname -sm.
+func (r *Application) programs(ctx context.Context, system string) (files map[string]string, err error) {
+	const workbench, agent = string(linuxbin.Workbench), string(linuxbin.Agent)
+	files = map[string]string{}
+	if dir := inHome(r.env.Programs); dir != "" {
+		for _, name := range []string{workbench, agent} {
+			if file := filepath.Join(dir, name); isRegular(file) {
+				files[name] = file
+			}
+		}
+		if files[workbench] == "" {
+			return nil, i18n.Errorf("find the program for %s: %s has no roboconf", r.env.Manager, dir)
+		}
+		return files, nil
+	}
+	processor := linuxbin.Processor(strings.TrimPrefix(system, "Linux "))
+	if processor == "" {
+		return nil, i18n.Errorf("%s has the system %s, and this program is for %s: unpack the release for that "+
+			"system, and set manager.programs to its folder", r.env.Manager, system, runtime.GOOS+"/"+runtime.GOARCH)
+	}
+	if files[workbench], err = r.Programs.Find(ctx, processor, linuxbin.Workbench); err != nil {
 		return nil, err
 	}
-	own := runtime.GOOS + "/" + runtime.GOARCH
-	dir := cmp.Or(inHome(r.env.Programs), filepath.Dir(self))
-	if r.env.Programs == "" && systems[own] != system {
-		return nil, i18n.Errorf("%s has the system %s, and this program is for %s: unpack the release for that "+
-			"system, and set manager.programs to its folder", r.env.Manager, system, own)
+	if file, err := r.Programs.Find(ctx, processor, linuxbin.Agent); err == nil { // its plans report a missing one
+		files[agent] = file
 	}
-	var list []string
-	for _, name := range []string{"roboconf", "roboconf-agent"} {
-		if file := filepath.Join(dir, name); isRegular(file) {
-			list = append(list, file)
+	for _, other := range []string{"amd64", "arm64"} {
+		if file, err := r.Programs.Installed().Find(ctx, other, linuxbin.Agent); err == nil && other != processor {
+			files[agent+"-linux-"+other] = file
 		}
 	}
-	if len(list) == 0 || filepath.Base(list[0]) != "roboconf" {
-		return nil, i18n.Errorf("find the program for %s: %s has no roboconf", r.env.Manager, dir)
-	}
-	return list, nil
+	return files, nil
 }
 
 func isRegular(file string) bool {

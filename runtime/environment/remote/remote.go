@@ -84,10 +84,10 @@ func (c *Connection) SetKnownHosts(ctx context.Context, application, hosts strin
 }
 
 // Install copies programs to the host under a name. It links them if the host has no others.
-func (c *Connection) Install(ctx context.Context, name string, programs ...string) error {
+func (c *Connection) Install(ctx context.Context, name string, programs map[string]string) error {
 	return c.send(ctx, func(w *tar.Writer) error {
-		for _, p := range programs {
-			if err := add(w, p); err != nil {
+		for name, file := range programs {
+			if err := add(w, name, file); err != nil {
 				return err
 			}
 		}
@@ -127,7 +127,7 @@ func (c *Connection) send(ctx context.Context, write func(*tar.Writer) error, co
 }
 
 // add writes one file.
-func add(w *tar.Writer, file string) error {
+func add(w *tar.Writer, name, file string) error {
 	f, err := os.Open(file)
 	if err != nil {
 		return err
@@ -141,6 +141,7 @@ func add(w *tar.Writer, file string) error {
 	if err != nil {
 		return err
 	}
+	head.Name = name
 	head.Mode, head.Uname, head.Gname, head.Uid, head.Gid = 0o700, "", "", 0, 0
 	if err := w.WriteHeader(head); err != nil {
 		return err

@@ -31,6 +31,8 @@ func (c *provider) Check(ctx context.Context, q platform.Check) (i18n.Text, []ap
 		}
 		if q.Named {
 			quotas = c.checkQuotas(ctx, properties)
+			processor, _ := c.machines.Processor(ctx, properties) // Probe has reported that
+			return c.CheckAgent(ctx, processor)
 		}
 		return nil
 	})

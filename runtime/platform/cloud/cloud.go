@@ -77,7 +77,7 @@ func open(d platform.Deployment, clouds Handlers) *provider {
 			all[name] = clouds[name]()
 		case name == docker.Name:
 			beside := d
-			beside.Target = p
+			beside.Target, beside.Reached = p, true // its agents come to the port of the manager
 			c.containers = container.Open(beside)
 			all[name] = c.containers.Handler()
 		}
@@ -152,11 +152,11 @@ func (c *provider) complete(p map[string]string, m manager.Machine, agent []stri
 	}
 	if c.other(p) == c.hosts {
 		platform.AddDescription(p, m.Properties)
-		return c.hosts.Complete(p, agent)
+		return c.hosts.Complete(p)
 	}
 	c.addModel(p, m)
 	if target.OverSSH(p) && agent != nil {
-		for key, value := range c.hosts.Complete(map[string]string{}, agent) {
+		for key, value := range c.hosts.Complete(map[string]string{}) {
 			if isAgentKey(key) {
 				p[key] = value
 			}

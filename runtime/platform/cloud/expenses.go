@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
@@ -121,9 +120,9 @@ func (c *provider) admit(ctx context.Context, e *api.Expenses, app string, machi
 		if err != nil {
 			return err
 		}
-		processor, _ := c.machines.Processor(ctx, properties) // Inspect reports a size that does not exist
-		if file := c.AgentFile(processor); processor != "" && processor != runtime.GOARCH && !platform.IsFile(file) {
-			if text := i18n.FromError(target.MissingAgent(processor, file)); !slices.Contains(e.Refused, text) {
+		processor, _ := c.machines.Processor(ctx, properties)                                  // Inspect reports a size that does not exist
+		if err := c.CheckAgent(ctx, processor); err != nil && c.other(properties) != c.hosts { // hosts are asked
+			if text := i18n.FromError(err); !slices.Contains(e.Refused, text) {
 				e.Refused = append(e.Refused, text)
 			}
 		}

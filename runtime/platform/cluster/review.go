@@ -64,6 +64,9 @@ func (p *provider) Review(ctx context.Context, q platform.Review) (lines []planl
 	if len(specs) == 0 {
 		return nil, blockers
 	}
+	if err := p.CheckAgent(ctx, ""); err != nil {
+		blockers = append(blockers, i18n.FromError(err))
+	}
 	lines, refused := p.askEngine(ctx, specs)
 	notes := slices.Concat(
 		warn("no volume, so all files are lost when the cluster moves them: %s; machine.volumes keeps folders", volatile),

@@ -15,10 +15,14 @@ import (
 func (p *Provider) Check(ctx context.Context, c platform.Check) (i18n.Text, []api.Requirement) {
 	from := Engines(platform.Deployment{Target: c.Properties})
 	e, err := docker.Connect(ctx, from, "")
+	needs := []api.Requirement{CheckEngine(e, err)}
 	if err == nil {
 		defer e.Close()
+		if _, _, err := p.findAgent(ctx, e); err != nil {
+			needs = append(needs, api.Requirement{Name: "agent", Problem: i18n.FromError(err)})
+		}
 	}
-	return cmp.Or(i18n.Raw(from.Known), "containers of this host"), []api.Requirement{CheckEngine(e, err)}
+	return cmp.Or(i18n.Raw(from.Known), "containers of this host"), needs
 }
 
 // Engine is a container engine that has answered.

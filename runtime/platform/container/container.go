@@ -7,7 +7,6 @@ import (
 	"errors"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -65,6 +64,8 @@ type Provider struct {
 	engines    docker.Discovery
 	machines   *docker.Handler
 	network    string
+	processor  string // of the engine; set by Prepare
+	apart      bool   // the engine hides its networks from this host; the same
 }
 
 var _ interface {
@@ -97,25 +98,31 @@ func (p *Provider) Prepare(ctx context.Context) (n platform.Network, err error) 
 		return n, err
 	}
 	p.network = shared.Name
-	if n.Apart, err = e.Apart(ctx, shared); n.Apart == "" && err == nil {
+	agent, processor, _ := p.findAgent(ctx, e) // the plan reports that; machines that exist need none
+	n.Apart, err = e.Apart(ctx, shared)
+	if p.processor, p.apart = processor, n.Apart != ""; !p.apart && err == nil {
+		n.Apart = p.probe(ctx, e, agent)
+	}
+	if n.Apart == "" && err == nil {
 		n.Here = shared.Gateway
 	}
 	return n, err
 }
 
-// Review implements platform.Reviewer. It warns if images cannot call each other by name, as they do under Compose.
+// Review implements platform.Reviewer. It refuses an engine for which there is no agent. It warns if images cannot
+// call each other by name, as they do under Compose.
 func (p *Provider) Review(ctx context.Context, q platform.Review) (notes []planline.Line, blockers []i18n.Text) {
-	if len(q.Template.Images) == 0 || len(q.Template.App.Instances) < 2 {
-		return nil, nil
-	}
 	_ = withEngine(ctx, p.engines, func(e *docker.Engine) error { // MissingImages reports an engine that is away
-		if e.LacksNames(ctx, p.deployment.Domain) {
+		if _, _, err := p.findAgent(ctx, e); err != nil {
+			blockers = append(blockers, i18n.FromError(err))
+		}
+		if len(q.Template.Images) > 0 && len(q.Template.App.Instances) > 1 && e.LacksNames(ctx, p.deployment.Domain) {
 			notes = append(notes, planline.Warningf("the names of machines do not resolve, because Podman has no DNS: "+
 				"install aardvark-dns (for CNI, the plug-in dnsname), then run roboconf down and up"))
 		}
 		return nil
 	})
-	return notes, nil
+	return notes, blockers
 }
 
 // Remove removes the network of the deployment. If the engine keeps it, that is only reported.
@@ -153,11 +160,7 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 		all[platform.VariablePrefix+name] = value
 	}
 	all["handler"], all["docker.network"], all["docker.recipes"] = docker.Name, p.network, p.deployment.Recipes
-	if all[model.DockerImageID] != "" && len(agent) > 0 { // it runs twice there, also as process 1
-		if small := filepath.Join(filepath.Dir(agent[0]), platform.AgentProgram); platform.IsFile(small) {
-			agent = []string{small, "--drain=2s"}
-		}
-	}
+	agent = p.agentFor(agent, all[model.DockerImageID] != "")
 	all["docker.agent"], all["docker.agent.args"] = platform.SplitAgent(agent)
 	return all
 }

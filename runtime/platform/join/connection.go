@@ -7,12 +7,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -73,25 +73,21 @@ func ConnectContainers(p platform.Provider, m platform.Manager, plain fs.FS) (pl
 
 // Agents returns Config.Agents for a manager.
 func Agents(m platform.Manager) (func() map[string][]byte, error) {
-	own, err := os.ReadFile(filepath.Join(filepath.Dir(m.Agent[0]), platform.AgentProgram))
-	if err != nil {
-		return nil, i18n.Errorf("new machines download their agent from here: %w; it is a part of every release", err)
+	if err := m.Programs.FindUsual(context.Background(), linuxbin.Agent); err != nil && len(agents(m.Deployment)) == 0 {
+		return nil, i18n.Errorf("new machines download their agent from here: %w", err)
 	}
-	return func() map[string][]byte { return agents(m.Deployment, own) }, nil
+	return func() map[string][]byte { return agents(m.Deployment) }, nil
 }
 
 // agents returns the programs for new machines, by processor.
-func agents(d platform.Deployment, own []byte) map[string][]byte {
+func agents(d platform.Deployment) map[string][]byte {
 	all := map[string][]byte{}
 	for _, processor := range Processors() {
-		if processor == runtime.GOARCH {
-			continue
-		}
-		if text, err := os.ReadFile(d.AgentFile(processor)); err == nil { // a plan says which one is missing
+		file, _ := d.Programs.Installed().Find(context.Background(), processor, linuxbin.Agent)
+		if text, err := os.ReadFile(file); err == nil { // a plan says which one is missing
 			all[processor] = text
 		}
 	}
-	all[runtime.GOARCH] = own
 	return all
 }
 

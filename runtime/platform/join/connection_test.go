@@ -1,27 +1,25 @@
 package join
 
 import (
-	"errors"
-	"os"
+	"bytes"
 	"path/filepath"
-	"runtime"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
+	"github.com/roboconf/workbench/internal/testing/elftest"
 	"github.com/roboconf/workbench/runtime/platform"
 )
 
 func TestAgentsOfOtherProcessors(t *testing.T) {
 	t.Parallel()
-	other := "arm64"
-	if runtime.GOARCH == other {
-		other = "amd64"
+	dir := t.TempDir()
+	d := platform.Deployment{Programs: linuxbin.Finder{Own: []string{filepath.Join(dir, "roboconf")}, Store: t.TempDir()}}
+	own := elftest.Write(t, filepath.Join(dir, "roboconf-agent"), "arm64")
+	if all := agents(d); len(all) != 1 {
+		t.Errorf("one agent serves %d processors", len(all))
 	}
-	d := platform.Deployment{Dir: filepath.Join(t.TempDir(), "sites", "any")}
-	file := d.AgentFile(other)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte("other"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	if all := agents(d, []byte("own")); string(all[other]) != "other" || string(all[runtime.GOARCH]) != "own" {
+	other := elftest.Write(t, d.Programs.UserFile(linuxbin.Agent, "amd64"), "amd64")
+	if all := agents(d); !bytes.Equal(all["amd64"], other) || !bytes.Equal(all["arm64"], own) {
 		t.Errorf("machines get %q", all)
 	}
 }

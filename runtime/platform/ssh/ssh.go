@@ -7,8 +7,6 @@ import (
 	"errors"
 	"maps"
 	"net"
-	"path/filepath"
-	"runtime"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
@@ -53,6 +51,9 @@ var _ interface {
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider {
 	o := sshtarget.Options{SSHAgent: d.SSHAgent, Planned: d.PlannedHosts, Term: d.Term, Domain: d.Domain}
+	if d.Programs.Own != nil {
+		o.FindAgent = d.Programs.Agent
+	}
 	return &Provider{d, sshtarget.NewWith(o)}
 }
 
@@ -73,13 +74,13 @@ func (p *Provider) Close() { p.machines.Close() }
 // Targets implements platform.Provider.
 func (p *Provider) Targets() (list []map[string]string) {
 	for _, properties := range target.Each(p.deployment.Target) {
-		list = append(list, p.Complete(properties, nil))
+		list = append(list, p.Complete(properties))
 	}
 	return list
 }
 
 // Properties implements platform.Provider.
-func (p *Provider) Properties(m manager.Machine, agent []string) map[string]string {
+func (p *Provider) Properties(m manager.Machine, _ []string) map[string]string {
 	own := target.For(p.deployment.Target, m.Path, m.Component)
 	for _, other := range target.Each(p.deployment.Target) { // it may have changed since the machine was created
 		if m.MachineID != "" && !sshtarget.Has(own, m.MachineID) && sshtarget.Has(other, m.MachineID) {
@@ -92,25 +93,14 @@ func (p *Provider) Properties(m manager.Machine, agent []string) map[string]stri
 		}
 	}
 	platform.AddDescription(own, m.Properties)
-	return p.Complete(own, agent)
+	return p.Complete(own)
 }
 
 // Complete adds to a target what does not depend on the user.
-func (p *Provider) Complete(own map[string]string, agent []string) map[string]string {
+func (p *Provider) Complete(own map[string]string) map[string]string {
 	own["handler"], own["embedded.recipes"] = sshtarget.Name, ""
 	if p.deployment.Recipes == platform.Simulated {
 		own["embedded.recipes"] = "pretend"
-	}
-	if program, args := platform.SplitAgent(agent); own["embedded.agent"] == "" && program != "" {
-		if small := filepath.Join(filepath.Dir(program), platform.AgentProgram); platform.IsFile(small) {
-			program, args = small, ""
-		}
-		own["embedded.agent"], own["embedded.agent.args"] = program, args
-	}
-	for _, processor := range []string{"amd64", "arm64", "arm"} {
-		if key := "embedded.agent." + processor; own[key] == "" && processor != runtime.GOARCH {
-			own[key] = p.deployment.AgentFile(processor)
-		}
 	}
 	return own
 }

@@ -72,7 +72,7 @@ func (h *Handler) onHost(ctx context.Context, op i18n.Text, spec target.Spec, do
 
 // launch copies the agent to a host that lacks it, then runs the command start or upgrade of the script.
 func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key target.Key, command string) error {
-	agent, err := s.program(st.processor)
+	agent, err := h.program(ctx, s, st.processor)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (h *Handler) launch(ctx context.Context, s settings, on host, st state, key
 			return err
 		}
 	}
-	pretend, args := strconv.FormatBool(s.pretend), shellword.Join(s.args...)
+	pretend, args := strconv.FormatBool(s.pretend), shellword.Join(agent.args...)
 	_, err = h.ask(ctx, s, on, nil, command, key.Token(), agent.digest, pretend, args, s.announced(on))
 	return err
 }

@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
+	"github.com/roboconf/workbench/internal/testing/elftest"
 )
 
 // A target may come with somebody else's application: it must not make users send their files to other hosts.
@@ -29,17 +32,13 @@ func TestMissingAgent(t *testing.T) {
 	}
 	name := map[string]string{"arm64": "aarch64", "amd64": "x86_64"}[other]
 	file := filepath.Join(t.TempDir(), "agents", "roboconf-agent-linux-"+other)
-	s := settings{agents: map[string]string{other: file}}
-	if _, err := s.program(name); !errors.Is(err, errNoProgram) || !strings.Contains(err.Error(), "roboconf-VERSION-linux-"+other) || !strings.Contains(err.Error(), file) {
+	h := NewWith(Options{FindAgent: linuxbin.Finder{Store: filepath.Dir(file)}.Agent})
+	_, err := h.program(t.Context(), settings{}, name)
+	if !errors.Is(err, errNoProgram) || !strings.Contains(err.Error(), file) {
 		t.Errorf("without the file: %v", err)
 	}
-	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(file, []byte("#!/bin/sh\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if p, err := s.program(name); err != nil || len(p.text) == 0 {
+	elftest.Write(t, file, other)
+	if p, err := h.program(t.Context(), settings{}, name); err != nil || len(p.text) == 0 {
 		t.Errorf("with the file: %v", err)
 	}
 }

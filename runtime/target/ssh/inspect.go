@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -122,8 +123,9 @@ func (h *Handler) Inspect(ctx context.Context, properties map[string]string) ([]
 	agents := map[string]error{} // by processor: reading one takes time
 	for i, a := range answers {
 		processor := a.state.processor
-		if _, read := agents[processor]; !read && a.err == nil && (s.agent != "" || s.agents[processors[processor]] != "") {
-			_, agents[processor] = s.program(processor)
+		known := h.FindAgent != nil || s.agent != "" || s.agents[linuxbin.Processor(processor)] != ""
+		if _, read := agents[processor]; !read && a.err == nil && known {
+			_, agents[processor] = h.program(ctx, s, processor)
 		}
 		a.state.noForwarding = forbidden[s.hosts[i].ID()]
 		list = append(list, s.problems(s.hosts[i], a.found, a.skew, agents[processor])...)

@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -244,30 +244,31 @@ func each[T any](hosts []host, do func(host) T) []T {
 	return results
 }
 
-// processors are the names of uname -m, by the names of Go.
-var processors = map[string]string{"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm", "armv6l": "arm", "i686": "386", "riscv64": "riscv64"}
-
 // errNoProgram reports that there is no agent for the processor of a host.
 var errNoProgram = i18n.Errorf("there is no agent for its processor")
 
 // program returns the agent for a processor, and its digest.
-func (s settings) program(processor string) (program, error) {
-	name := processors[processor]
-	path := s.agents[name]
+func (h *Handler) program(ctx context.Context, s settings, processor string) (program, error) {
+	name := linuxbin.Processor(processor)
+	path, args := s.agents[name], s.args
 	if path == "" && name == ownProcessor {
 		path = s.agent
+	}
+	if path == "" && name != "" && h.FindAgent != nil {
+		command, err := h.FindAgent(ctx, name)
+		if err != nil {
+			return program{}, i18n.Errorf("%w: %w", errNoProgram, err)
+		}
+		path, args = command[0], command[1:]
 	}
 	if path == "" {
 		return program{}, i18n.Errorf("%w, %s; set embedded.agent.%s", errNoProgram, processor, name)
 	}
 	text, err := ReadAgent(path)
-	if errors.Is(err, fs.ErrNotExist) && name != ownProcessor {
-		return program{}, i18n.Errorf("%w: %w", errNoProgram, target.MissingAgent(name, path))
-	}
 	if err != nil {
 		return program{}, err
 	}
-	return program{text, digestOf(text)}, nil
+	return program{text, digestOf(text), args}, nil
 }
 
 // digestOf returns what sha256sum prints for a text.
@@ -292,6 +293,7 @@ func ReadAgent(path string) ([]byte, error) {
 type program struct {
 	text   []byte
 	digest string
+	args   []string
 }
 
 func (p program) reader() io.Reader { return bytes.NewReader(p.text) }

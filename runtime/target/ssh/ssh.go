@@ -6,6 +6,7 @@ package ssh
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -60,6 +61,8 @@ var _ target.Handler = (*Handler)(nil)
 
 // Options give a handler what its deployment knows. The functions may be nil, and are called concurrently.
 type Options struct {
+	// FindAgent returns the command of the agent for a processor, as Go calls it, if the target names none.
+	FindAgent func(ctx context.Context, processor string) ([]string, error)
 	// SSHAgent returns the socket of the SSH agent that the user had last; "" if it is not known.
 	SSHAgent func() string
 	// Planned returns the hosts that the last plan has chosen, by the scopes of machines, see Place.

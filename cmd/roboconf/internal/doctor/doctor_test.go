@@ -2,22 +2,42 @@ package doctor
 
 import (
 	"context"
-	"os"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/docker/aptconfig"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
+	"github.com/roboconf/workbench/internal/testing/elftest"
 )
 
 // fakeEngine is an engine of a test.
-type fakeEngine struct{}
+type fakeEngine struct {
+	empty                    bool // it has no image
+	apart                    i18n.Text
+	agent, mirrors, registry error
+}
+
+func (fakeEngine) Processor(context.Context) (string, error) { return "arm64", nil }
+
+func (e fakeEngine) TryAgent(context.Context, string, []string) (i18n.Text, error) {
+	return e.apart, e.agent
+}
+
+func (e fakeEngine) TryMirrors(context.Context, string) error { return e.mirrors }
+
+func (e fakeEngine) TryRegistry(context.Context, string) error { return e.registry }
+
+func (fakeEngine) RemoveNetwork(context.Context, string) error { return nil }
 
 func (fakeEngine) Host() string { return "unix:///test.sock" }
 
 func (fakeEngine) Version() string { return "1.41" }
 
-func (fakeEngine) Has(context.Context, string) (bool, error) { return true, nil }
+func (e fakeEngine) Has(context.Context, string) (bool, error) { return !e.empty, nil }
 
 func (fakeEngine) Close() error { return nil }
 
@@ -25,18 +45,17 @@ func (fakeEngine) Close() error { return nil }
 func goodHost(t *testing.T) Host {
 	t.Helper()
 	state := t.TempDir()
-	program := filepath.Join(state, "agent") // not the test itself, which would begin again
-	if err := os.WriteFile(program, []byte("#!/bin/sh\necho v1\n"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	program := filepath.Join(state, "agent")
+	elftest.Write(t, program, "arm64")
 	return Host{
 		env: func(name string) string {
 			return map[string]string{"TERM": "xterm", "LANG": "fr_FR.UTF-8", "XDG_STATE_HOME": state}[name]
 		},
-		self:   func() (string, error) { return program, nil },
-		engine: func(context.Context) (Engine, error) { return fakeEngine{}, nil },
-		free:   func(string) (uint64, bool) { return 20 << 30, true },
-		size:   func() (int, int, bool) { return 80, 24, true },
+		programs: linuxbin.Finder{Own: []string{program}},
+		apt:      func(context.Context, string) (*aptconfig.Config, error) { return new(aptconfig.Config), nil },
+		engine:   func(context.Context) (Engine, error) { return fakeEngine{}, nil },
+		free:     func(string) (uint64, bool) { return 20 << 30, true },
+		size:     func() (int, int, bool) { return 80, 24, true },
 	}
 }
 
@@ -48,7 +67,7 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 		},
 		"terminal": func(h *Host) { h.size = func() (int, int, bool) { return 50, 24, true } },
 		"disk":     func(h *Host) { h.free = func(string) (uint64, bool) { return 5 << 20, true } },
-		"agent":    func(h *Host) { h.self = func() (string, error) { return "/no/such/program", nil } },
+		"agent":    func(h *Host) { h.programs.Own = []string{"/no/such/program"} },
 	} {
 		h := goodHost(t)
 		before := Check(t.Context(), h)
@@ -64,14 +83,37 @@ func TestHealthNamesWhatLacks(t *testing.T) {
 		}
 	}
 	h := goodHost(t)
-	program, _ := h.self()
-	if why := containerProblem(program); !strings.Contains(why.String(), "not a Linux program") {
-		t.Errorf("a script would be the agent of a container: %q", why)
-	}
+	program := h.programs.Own[0]
 	h.env = func(name string) string { return map[string]string{"TERM": "linux", "XDG_STATE_HOME": program}[name] }
 	needs := Check(t.Context(), h)
 	if needs[0].Fine() || !strings.Contains(needs[0].Problem.String(), "ASCII") || needs[4].Fine() ||
 		!strings.Contains(needs[4].Fix.String(), "XDG_STATE_HOME") {
 		t.Errorf("a plain terminal, a folder that is none: %+v", needs)
+	}
+}
+
+func TestWhatAContainerFindsIsReported(t *testing.T) {
+	const broker, packages, agent = 2, 3, 5
+	failed := errors.New("it failed")
+	for _, c := range []struct {
+		engine fakeEngine
+		check  int
+		fine   bool
+		want   string
+	}{
+		{fakeEngine{apart: "a firewall"}, broker, true, "beside the machines: a firewall"},
+		{fakeEngine{agent: failed}, broker, true, "not tried"},
+		{fakeEngine{agent: failed}, agent, false, "it failed"},
+		{fakeEngine{mirrors: failed}, packages, false, "it failed"},
+		{fakeEngine{empty: true}, packages, true, "pulls"},
+		{fakeEngine{empty: true, registry: failed}, packages, false, "it failed"},
+		{fakeEngine{empty: true, registry: errors.ErrUnsupported}, packages, true, "not tried"},
+	} {
+		h := goodHost(t)
+		h.engine = func(context.Context) (Engine, error) { return c.engine, nil }
+		n := Check(t.Context(), h)[c.check]
+		if n.Fine() != c.fine || !strings.Contains(n.Found.String()+n.Problem.String(), c.want) {
+			t.Errorf("%+v: %+v", c, n)
+		}
 	}
 }

@@ -24,7 +24,8 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:   "doctor [DIR]",
 		Short: "Check whether this host has everything that the workbench needs",
 		Long: "Checks the terminal, the container engine, the broker, the package sources, the disk and the agent.\n" +
-			"For each problem it prints a solution. It changes nothing. Simulations need none of this.\n" +
+			"For each problem it prints a solution. It tries them in containers, which it removes.\n" +
+			"Simulations need none of this.\n" +
 			"With --at it checks an environment instead: hosts, accounts, images, sizes, quotas. If its manager is on another host, the checks\n" +
 			"run there, with the files and the access to hosts that a push gives it; both are taken back unless the application is deployed.\n" +
 			"Exit code: 0 no problem, 1 problems found.",
@@ -49,7 +50,7 @@ func DoctorCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				}
 				needs = found.Needs
 			} else {
-				needs = doctor.Check(cmd.Context(), doctor.Local(s.Out, reach.AgentWord))
+				needs = doctor.Check(cmd.Context(), doctor.Local(s.Out, reach.Programs(h.Progress)))
 			}
 			if err := cmd.Context().Err(); err != nil {
 				return err

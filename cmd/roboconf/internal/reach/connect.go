@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"runtime"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -33,6 +34,9 @@ func (d Deployed) Selector() appdir.Selector { return appdir.SelectorOf(d.Source
 
 // LocalGateway returns the gateway of this host for an application, see server.Gateway.
 func (h *Host) LocalGateway(reference string) (*server.Gateway, error) {
+	if err := deployment.CheckSystem(runtime.GOOS); err != nil {
+		return nil, err
+	}
 	root, err := deployment.Root(os.Getenv)
 	if err != nil {
 		return nil, err
@@ -86,6 +90,7 @@ func (h *Host) OpenRemote(dir, name string, o remote.Options) (*remote.Applicati
 		o.Allow = Consent(dir, false)
 	}
 	o.Platforms, o.Lock = h.Platforms(), lockOf(deployment.In(dir, name))
+	o.Programs = Programs(o.Progress)
 	o.Dir, o.Serve, o.Committed, o.CommandLine = dir, ServeWord, server.Committed(), appdir.SelectorOf(dir,
 		name).Command
 	if e.Manager.IsPod() {

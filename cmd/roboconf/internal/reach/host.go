@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
 	"github.com/roboconf/workbench/runtime/environment/remote"
@@ -66,6 +67,13 @@ func (h *Host) Program(root string) (server.Program, error) {
 			Durations: player.Durations, Secret: OwnSecret,
 		},
 	}, nil
+}
+
+// Programs returns the Linux programs of this installation. progress may be nil.
+func Programs(progress func(i18n.Text)) linuxbin.Finder {
+	self, _ := os.Executable() // the finder reports what is missing then
+	root, _ := deployment.Root(os.Getenv)
+	return linuxbin.New([]string{self, AgentWord}, root, progress)
 }
 
 // ServeWord starts this program as the gateway for a client on another host, on its input and output.

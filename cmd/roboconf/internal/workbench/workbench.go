@@ -98,7 +98,7 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 	cfg.Setup = func(dir string) setup.Application { return envs.SetupOf(h, dir, cfg.Language) }
 	cfg.Settings, cfg.SavePreference = own.Settings(), own.Set
 	cfg.Health = func(ctx context.Context) []api.Requirement {
-		return doctor.Check(ctx, doctor.Local(s.Out, reach.AgentWord))
+		return doctor.Check(ctx, doctor.Local(s.Out, reach.Programs(nil)))
 	}
 	cfg.LoadSession, cfg.SaveSession, cfg.Autosave = own.LoadSession, own.SaveSession, own.Autosave()
 	terminal := cli.IsTerminal(s.In) && cli.IsTerminal(s.Out)

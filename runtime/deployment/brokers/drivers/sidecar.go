@@ -5,11 +5,13 @@ import (
 	"errors"
 	"net"
 	"net/netip"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/runtime/broker"
 	"github.com/roboconf/workbench/runtime/broker/sidecar"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -36,7 +38,11 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 	if err != nil {
 		return nil, err
 	}
-	program := slices.Concat(d.command, sidecar.ServeArgs(docker.SidecarDir))
+	file, err := d.program(ctx, engine, s)
+	if err != nil {
+		return nil, errors.Join(err, engine.Close())
+	}
+	program := slices.Concat([]string{file}, d.command[1:], sidecar.ServeArgs(docker.SidecarDir))
 	b, err := engine.RunSidecar(ctx, docker.SidecarOptions{
 		Deployment: s.Domain, Program: program, Progress: s.Progress,
 	})
@@ -59,6 +65,15 @@ func (d sidecarBroker) Start(ctx context.Context, s brokers.Spec) (_ *brokers.Pr
 		Stop:  func(ctx context.Context) error { return errors.Join(b.Stop(ctx), engine.Close()) },
 		Leave: func(context.Context) error { return engine.Close() },
 	}, nil
+}
+
+// program returns the file of the broker for an engine.
+func (d sidecarBroker) program(ctx context.Context, e *docker.Engine, s brokers.Spec) (string, error) {
+	processor, err := e.Processor(ctx)
+	if err != nil {
+		return "", err
+	}
+	return linuxbin.New(d.command, filepath.Dir(s.Dir), s.Progress).Find(ctx, processor, linuxbin.Workbench)
 }
 
 func (sidecarBroker) Remove(ctx context.Context, d brokers.Deployment) error {

@@ -1,0 +1,133 @@
+package doctor
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/linuxbin"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/broker/rabbit"
+)
+
+// trial is the result of running the agent in a container.
+type trial struct {
+	processor string
+	agent     []string
+	apart     i18n.Text // why the container does not reach this host
+	err       error
+}
+
+// try runs the agent in a network like that of a deployment, because firewalls tell it from the default one.
+func (h Host) try(ctx context.Context, e Engine) (t trial) {
+	if e == nil {
+		return t
+	}
+	if t.processor, t.err = e.Processor(ctx); t.err == nil {
+		t.agent, t.err = h.programs.Agent(ctx, t.processor)
+	}
+	if t.err == nil {
+		t.err = linuxbin.Check(t.agent[0], t.processor)
+	}
+	if t.err == nil {
+		name := "doctor-" + strings.ToLower(rand.Text()[:8])
+		t.apart, t.err = e.TryAgent(ctx, name, t.agent)
+		t.err = errors.Join(t.err, e.RemoveNetwork(context.WithoutCancel(ctx), name))
+	}
+	return t
+}
+
+const withoutEngine i18n.Text = "not tried, because that needs a container engine"
+
+// requirement reports whether the agent has run.
+func (t trial) requirement() api.Requirement {
+	n := api.Requirement{Name: "agent"}
+	switch {
+	case t.err != nil:
+		n.Problem, n.Fix = i18n.FromError(t.err), "until that is fixed, use roboconf up --machines processes"
+	case t.agent == nil:
+		n.Found = withoutEngine
+	default:
+		n.Found = i18n.Textf("%s ran in a container, on linux/%s", t.agent[0], t.processor)
+	}
+	return n
+}
+
+// broker checks where the built-in broker serves machines, and whether RabbitMQ is installed.
+func (h Host) broker(ctx context.Context, t trial) api.Requirement {
+	n := api.Requirement{Name: "broker"}
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	if err != nil {
+		n.Problem, n.Fix = i18n.Textf("the built-in broker cannot listen: %s", err),
+			"allow programs to listen on 127.0.0.1, or use another broker: roboconf up --broker"
+		return n
+	}
+	_ = l.Close() // nobody connected
+	switch {
+	case t.agent == nil || t.err != nil:
+		n.Found = "the built-in broker can listen; it was not tried from a container"
+	case t.apart != "":
+		return h.sidecar(ctx, t)
+	default:
+		n.Found = "a container reaches this host, where the built-in broker runs"
+	}
+	if _, err := rabbit.Find(); err == nil {
+		n.Found = i18n.Textf("%s; RabbitMQ is also installed: roboconf up --broker rabbitmq", n.Found)
+	}
+	return n
+}
+
+// sidecar checks the program of a broker in a container.
+func (h Host) sidecar(ctx context.Context, t trial) api.Requirement {
+	n := api.Requirement{Name: "broker"}
+	file, err := h.programs.Find(ctx, t.processor, linuxbin.Workbench)
+	if err == nil {
+		err = linuxbin.Check(file, t.processor)
+	}
+	if err != nil {
+		n.Problem, n.Fix = t.apart, i18n.FromError(err)
+	} else {
+		n.Found = i18n.Textf("the broker runs in a container beside the machines: %s", t.apart)
+	}
+	return n
+}
+
+// packages tries the mirrors from a container. Without an image for that, it checks where one would come from.
+func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
+	n := api.Requirement{Name: "packages"}
+	apt, err := h.apt(ctx, "/")
+	if err != nil {
+		n.Problem, n.Fix = i18n.FromError(err), "fix the configuration of apt; apt-config dump shows the error"
+		return n
+	} else if e == nil {
+		n.Found = withoutEngine
+		return n
+	}
+	base := docker.Base()
+	images := []string{base.Tag, base.On.Tag}
+	at := slices.IndexFunc(images, func(tag string) bool {
+		there, _ := e.Has(ctx, tag) // an error counts as missing
+		return there
+	})
+	switch {
+	case at >= 0:
+		n.Found, err = i18n.Textf("a container of %s reaches a mirror", images[at]), e.TryMirrors(ctx, images[at])
+	case apt.Release != "": // the packages of this host can replace a registry
+		err = errors.ErrUnsupported
+	default:
+		n.Found = i18n.Textf("the registry has %s; the first start pulls it", base.On.Tag)
+		err = e.TryRegistry(ctx, base.On.Tag)
+	}
+	if errors.Is(err, errors.ErrUnsupported) {
+		n.Found = "not tried, because there is no image yet; the first start builds it, and so does roboconf image build"
+	} else if err != nil {
+		n.Found, n.Problem = "", i18n.FromError(err)
+		n.Fix = "check the network and the proxy of the engine, or bring images from another host: roboconf image load"
+	}
+	return n
+}

@@ -1,0 +1,185 @@
+package docker
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/docker/aptconfig"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/agentd/pid1"
+)
+
+// Processor returns the processor of the engine, as Go calls it.
+func (e *Engine) Processor(ctx context.Context) (string, error) {
+	version, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
+	if err != nil {
+		return "", i18n.Errorf("ask for the processor of the engine: %w", shorten(err))
+	}
+	if version.Os == "windows" {
+		return "", i18n.Errorf("the engine at %s runs Windows containers; switch it to Linux containers", e.host)
+	}
+	return version.Arch, nil
+}
+
+// TryAgent runs an agent in an empty container in the network of a deployment. It returns why that does not reach this
+// host at its gateway; "" if it does.
+func (e *Engine) TryAgent(ctx context.Context, deployment string, agent []string) (apart i18n.Text, err error) {
+	n, err := e.Network(ctx, deployment)
+	if err == nil {
+		apart, err = e.Apart(ctx, n)
+	}
+	if err != nil {
+		return "", err
+	}
+	address := ""
+	if apart == "" {
+		l, err := new(net.ListenConfig).Listen(ctx, "tcp", netip.AddrPortFrom(n.Gateway, 0).String())
+		if err != nil {
+			return "", err
+		}
+		defer l.Close() // the kernel completes the connection without Accept
+		address = l.Addr().String()
+	}
+	err = e.runProbe(ctx, deployment, agent, address)
+	if errors.Is(err, errNoConnection) {
+		return i18n.Textf("a container cannot connect to this host at %s, probably because of a firewall",
+			n.Gateway.String()), nil
+	} else if err != nil {
+		return "", i18n.Errorf("run %s in a container: %w", agent[0], shorten(err))
+	}
+	return apart, nil
+}
+
+var errNoConnection = errors.New(pid1.Unreachable)
+
+func probeName(deployment string) string  { return networkName(deployment) + "-probe" }
+func probeImage(deployment string) string { return "roboconf/probe:" + strings.ToLower(deployment) }
+
+// runProbe lets an agent connect to an address, or only print its version if that is "".
+func (e *Engine) runProbe(ctx context.Context, deployment string, agent []string, address string) error {
+	e.removeProbe(ctx, deployment) // that of a process that was killed
+	defer e.removeProbe(ctx, deployment)
+	program, tag := "/"+filepath.Base(agent[0]), probeImage(deployment)
+	host := container.HostConfig{NetworkMode: container.NetworkMode(networkName(deployment))}
+	fill := func(to io.Writer) error { return lone(to, agent[0]) }
+	if e.shows(ctx) {
+		host.Mounts = []mount.Mount{{Type: mount.TypeBind, Source: agent[0], Target: program, ReadOnly: true}}
+		fill = func(to io.Writer) error { return tar.NewWriter(to).Close() }
+	}
+	if err := e.importImage(ctx, Image{Tag: tag}, []string{"LABEL " + LabelRole + "=probe"}, fill); err != nil {
+		return err
+	}
+	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+		Name: probeName(deployment), HostConfig: &host,
+		Config: &container.Config{
+			Image: tag, Entrypoint: slices.Concat([]string{program}, agent[1:], []string{"--version"}),
+			Env: []string{pid1.ProbeVariable + "=" + address},
+		},
+	})
+	if err == nil {
+		_, err = e.api.ContainerStart(ctx, made.ID, client.ContainerStartOptions{})
+	}
+	if err != nil {
+		return err
+	}
+	ended := e.api.ContainerWait(ctx, made.ID, client.ContainerWaitOptions{})
+	select {
+	case err = <-ended.Error:
+	case result := <-ended.Result:
+		if output := e.lastLine(ctx, made.ID); output == pid1.Unreachable {
+			err = errNoConnection
+		} else if result.StatusCode != 0 {
+			err = i18n.Errorf("%w: %s", exitError(result.StatusCode), output)
+		}
+	}
+	return err
+}
+
+// removeProbe removes what runProbe creates, even if the context has ended. Usually there is nothing.
+func (e *Engine) removeProbe(ctx context.Context, deployment string) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout*6)
+	defer cancel()
+	if there, _ := e.Has(ctx, probeImage(deployment)); there {
+		_ = e.remove(ctx, probeName(deployment))
+		_ = e.Forget(ctx, probeImage(deployment)) // RemoveNetwork tries again
+	}
+}
+
+// Sees reports whether containers can mount a path of this host. A virtual machine shares only some folders, so the
+// engine is asked to create a container of an image that it has. It refuses a missing source, and names it
+// (errBindSourceDoesNotExist in volume/mounts of moby; Podman says "statfs PATH").
+func (e *Engine) Sees(ctx context.Context, path, image string) (bool, error) {
+	if !near(e.host) || e.shows(ctx) {
+		return near(e.host), nil
+	}
+	made, err := e.createContainer(ctx, client.ContainerCreateOptions{
+		Config: &container.Config{Image: image, Entrypoint: []string{"none"}, Labels: map[string]string{LabelRole: "probe"}},
+		HostConfig: &container.HostConfig{
+			Mounts: []mount.Mount{{Type: mount.TypeBind, Source: path, Target: imageAgentFolder, ReadOnly: true}},
+		},
+	})
+	switch {
+	case err == nil:
+		return true, e.remove(context.WithoutCancel(ctx), made.ID)
+	case strings.Contains(err.Error(), path):
+		return false, nil
+	}
+	return false, i18n.Errorf("try to mount %s: %w", path, shorten(err))
+}
+
+// TryRegistry returns an error if the engine could not pull an image; errors.ErrUnsupported if it cannot tell.
+func (e *Engine) TryRegistry(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, RegistryIdleTimeout)
+	defer cancel()
+	login := HostDiscovery().registryAuth(ctx, name)
+	_, err := e.api.DistributionInspect(ctx, name, client.DistributionInspectOptions{EncodedRegistryAuth: login})
+	if absent(err) { // it lacks this route
+		return errors.ErrUnsupported
+	}
+	return err
+}
+
+// tryMirrorsScript downloads only the signed index of each mirror. As in an installation, one mirror is enough.
+const tryMirrorsScript = `
+apt-get -q -o Acquire::Retries=0 -o Acquire::http::Timeout=10 -o Acquire::Languages=none \
+	-o Acquire::IndexTargets::deb::Packages::DefaultEnabled=false update || true
+ls ` + scratch + `/lists/*Release
+`
+
+// TryMirrors returns an error if a container of a Debian image reaches no mirror with the settings of an installation.
+func (e *Engine) TryMirrors(ctx context.Context, image string) (err error) {
+	way, err := aptconfig.FromHost(ctx, scratch)
+	if err != nil {
+		return err
+	}
+	settings, err := way.Archive()
+	if err != nil {
+		return err
+	}
+	c, err := e.openContainer(ctx, "", image, nil)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.close(ctx)) }()
+	into := client.CopyToContainerOptions{DestinationPath: scratch, Content: bytes.NewReader(settings)}
+	if _, err := e.api.CopyToContainer(ctx, c.id, into); err != nil {
+		return err
+	}
+	var out aptReader
+	if err := c.run(ctx, append(way.Env, "RELEASE="+way.Release), chooseMirrors+tryMirrorsScript, &out); err != nil {
+		return out.trouble(err)
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+//go:build e2e && soak
+
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/docker"
+	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/wait"
+)
+
+// engineHost is a container with Debian 13 and an engine. It has its own files and its own network namespace, so its
+// firewall is not that of this host.
+type engineHost struct {
+	id     string
+	socket string // of its engine, on this host
+}
+
+// The images of the laptop and of the tutorial. No registry is asked: make stand-ins or docker pull provide them.
+const laptopBase, tutorialBase = "debian:trixie-slim", "python:3.13-slim"
+
+// bootLaptop starts the engine. With version 2 of control groups, a group with processes cannot delegate controllers
+// (cgroups(7)). A kernel may have only one of the two interfaces of iptables.
+const bootLaptop = `cd /sys/fs/cgroup
+if [ -e cgroup.controllers ]; then
+	mkdir init; for p in $(cat cgroup.procs); do echo $p >init/cgroup.procs; done
+	for c in $(cat cgroup.controllers); do echo +$c >cgroup.subtree_control; done
+fi
+iptables -nL || for p in iptables ip6tables; do update-alternatives --set $p /usr/sbin/$p-legacy; done
+exec dockerd -H unix:///run/docker.sock -H unix:///socket/docker.sock`
+
+func newEngineHost(t *testing.T) engineHost {
+	e2e.Docker.Require(t)
+	e, err := docker.Connect(t.Context(), docker.HostDiscovery(), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close()
+	for _, name := range []string{laptopBase, tutorialBase} {
+		if there, _ := e.Has(t.Context(), name); !there {
+			t.Skipf("the engine lacks %s: make stand-ins IMAGES=%[1]s", name)
+		}
+	}
+	packages := []string{"ca-certificates", "curl", "docker-buildx", "docker-cli", "docker.io", "ufw"}
+	image, err := e.Prepare(t.Context(), docker.MachineImage(laptopBase, packages), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	l := engineHost{socket: "unix://" + dir + "/docker.sock"}
+	l.id = mustPrint(t, exec.Command("docker", "run", "-d", "--init", "--privileged", "-v", "/var/lib/docker",
+		"-v", dir+":/socket", image, "sh", "-c", bootLaptop))
+	t.Cleanup(func() { _ = exec.Command("docker", "rm", "-fv", l.id).Run() })
+	wait.Until(t, "the engine of the laptop", func() error { return l.shell("root", "/", "docker version").Run() })
+	return l
+}
+
+// mustPrint returns the output of a command that succeeds and prints some texts.
+func mustPrint(t *testing.T, cmd *exec.Cmd, texts ...string) string {
+	t.Helper()
+	said, err := cmd.CombinedOutput()
+	t.Logf("%s\n%s", cmd.Args[len(cmd.Args)-1], said)
+	if err != nil || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(string(said), text) }) {
+		t.Fatalf("%v; want %q", err, texts)
+	}
+	return strings.TrimSpace(string(said))
+}
+
+func (l engineHost) shell(account, dir, line string) *exec.Cmd {
+	return exec.Command("docker", "exec", "-u", account, "-w", dir, l.id, "sh", "-ec", line)
+}
+
+// loadTutorial gives the engine the images of the tutorial that need a registry or a mirror of Debian.
+func (l engineHost) loadTutorial(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "notes")
+	savePage(t, "tutorial.md", dir)
+	mustPrint(t, newUser(t).shell(t, dir, fmt.Sprintf(`roboconf init && grep 'FROM %[1]s' roboconf/Dockerfile &&
+		roboconf image build >../images && docker save %[1]s $(grep '^roboconf/' ../images) | docker -H %[2]s load -q`,
+		tutorialBase, l.socket)))
+}
+
+// typeTutorial runs the commands in the blocks of the page, and returns all that they print.
+func typeTutorial(t *testing.T, blocks []string, shell func(line string) *exec.Cmd) (said string) {
+	for _, block := range blocks {
+		for _, entry := range regexp.MustCompile(`(?m)^\$ `).Split(block, -1)[1:] {
+			lines := strings.Split(strings.TrimSpace(entry), "\n")
+			said += mustPrint(t, shell(lines[0]), lines[1:]...)
+		}
+	}
+	return said
+}
+
+// installAsOnAMac lays the programs out like the archive for macOS, and returns a folder for PATH. The program runs
+// from a deleted file, so that os.Executable names a script, which can start a manager but is of no use in a container.
+func installAsOnAMac(t *testing.T) string {
+	dir := t.TempDir()
+	linux := filepath.Join(dir, "lib/roboconf/linux-"+runtime.GOARCH)
+	clitest.Write(t, filepath.Join(dir, "bin/roboconf-agent"), "\xcf\xfa\xed\xfe")
+	clitest.Write(t, filepath.Join(dir, "bin/roboconf"), fmt.Sprintf(`#!/bin/sh -e
+own=$(mktemp -d -p %[1]s)/roboconf
+ln %[2]s/roboconf "$own"; exec 7<"$own"; rm "$own"; ln %[1]s/bin/* "${own%%/*}"
+exec /proc/self/fd/7 "$@"
+`, dir, linux))
+	if err := errors.Join(os.MkdirAll(linux, 0o700), os.Chmod(filepath.Join(dir, "bin/roboconf"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	copyPrograms(t, linux, "roboconf", "roboconf-agent")
+	return filepath.Join(dir, "bin")
+}
+
+// The engine is behind a socket, and shares neither files nor network with the program.
+func TestEngineInAVirtualMachine(t *testing.T) {
+	l, bin, u := newEngineHost(t), installAsOnAMac(t), newUser(t)
+	l.loadTutorial(t)
+	u.env = append(u.env, "DOCKER_HOST="+l.socket)
+	in := func(t *testing.T, dir string) func(string) *exec.Cmd {
+		return func(line string) *exec.Cmd {
+			if strings.HasPrefix(line, "curl ") { // a real one forwards published ports to its host
+				return l.shell("root", "/", line)
+			}
+			return u.shell(t, dir, "PATH="+bin+":$PATH; "+line)
+		}
+	}
+	t.Run("tutorial", func(t *testing.T) {
+		dir := filepath.Join(t.TempDir(), "notes")
+		typeTutorial(t, savePage(t, "tutorial.md", dir), in(t, dir))
+		mustPrint(t, in(t, dir)("roboconf doctor"), "beside the machines", runtime.GOARCH+"/roboconf-agent ran in")
+	})
+	t.Run("mounts", func(t *testing.T) {
+		dir := filepath.Join(t.TempDir(), "site")
+		shell := in(t, dir)
+		clitest.Write(t, filepath.Join(dir, "compose.yaml"), `services:
+  web:
+    image: `+tutorialBase+`
+    command: sh -c 'cat /srv/page >>/srv/data/log; exec python -m http.server -d /srv'
+    read_only: true
+    ports: ["8001:8000"]
+    volumes: ["./public:/srv", "./data:/srv/data"]
+`)
+		mustPrint(t, shell("mkdir public; echo one | tee public/page public/old; roboconf init"))
+		mustPrint(t, shell("roboconf up --until started"), "web gets a copy", "the volume project-data")
+		mustPrint(t, shell("echo two >public/page; rm public/old; roboconf up --until started"))
+		mustPrint(t, shell("curl -fs localhost:8001/data/log"), "one\ntwo")
+		mustPrint(t, shell("curl -s localhost:8001/old"), "404")
+		mustPrint(t, shell("roboconf down --volumes"))
+	})
+	mustPrint(t, l.shell("root", "/", `! { docker ps -aq; docker volume ls -q; docker images -q roboconf/probe; } | grep .`))
+}
+
+func TestTutorialBehindAFirewallWithoutRoot(t *testing.T) {
+	const home = "/home/ann/notes"
+	l, dir := newEngineHost(t), filepath.Join(t.TempDir(), "notes")
+	l.loadTutorial(t)
+	blocks := savePage(t, "tutorial.md", dir)
+	for from, to := range map[string]string{
+		e2e.Program(t, "roboconf"): "/usr/bin", e2e.Program(t, "roboconf-agent"): "/usr/bin", dir: "/etc/skel",
+		"/etc/ssl/certs/ca-certificates.crt": "/etc/ssl/certs", // mirrors may need them
+	} {
+		mustPrint(t, exec.Command("docker", "cp", "-L", from, l.id+":"+to))
+	}
+	mustPrint(t, l.shell("root", "/", "useradd --create-home --groups docker ann; cat /etc/os-release"), "trixie")
+	ann := func(line string) *exec.Cmd { return l.shell("ann", home, line) }
+	mustPrint(t, ann("roboconf doctor"), "a container reaches this host")
+	mustPrint(t, l.shell("root", "/", "ufw --force enable; ufw status verbose"), "deny (incoming)")
+	mustPrint(t, ann("roboconf doctor"), "firewall")
+	if said := typeTutorial(t, blocks, ann); !strings.Contains(said, "firewall") {
+		t.Error("no command says why the broker is in a container")
+	}
+}

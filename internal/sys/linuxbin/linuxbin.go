@@ -1,0 +1,161 @@
+// Package linuxbin chooses the Linux programs that containers or other hosts get.
+package linuxbin
+
+import (
+	"context"
+	"debug/elf"
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// Program is the name of a program of a release.
+type Program string
+
+// The programs. Workbench is also a manager, a broker and an agent, at six times the size of Agent.
+const (
+	Agent     Program = "roboconf-agent"
+	Workbench Program = "roboconf"
+)
+
+// Finder finds the programs of one installation. Processors have the names of Go.
+type Finder struct {
+	// Own is the file of this program, with the arguments that make it an agent. It may be for any system.
+	Own []string
+	// Store is the folder for programs that the user adds, and for those that are built on demand; "" for none.
+	Store    string
+	Source   Source
+	Progress func(i18n.Text) // may be nil
+}
+
+// New returns the finder of this process. root is the folder of the deployments; "" if there is none.
+func New(own []string, root string, progress func(i18n.Text)) Finder {
+	f := Finder{Own: own, Source: ownSource(), Progress: progress}
+	if root != "" {
+		f.Store = filepath.Join(filepath.Dir(root), "agents")
+	}
+	return f
+}
+
+// Find returns the file of the first of some programs that is installed for a processor. If none is, it builds the first
+// one. The last resort is a program that needs libraries, because many machines have them.
+func (f Finder) Find(ctx context.Context, processor string, programs ...Program) (string, error) {
+	var dynamic []string
+	for _, p := range programs {
+		for _, file := range f.candidates(p, processor) {
+			if err := Check(file, processor); err == nil {
+				return file, nil
+			} else if errors.Is(err, ErrDynamic) {
+				dynamic = append(dynamic, file)
+			}
+		}
+	}
+	file, err := f.build(ctx, programs[0], processor)
+	switch {
+	case err == nil:
+		return file, nil
+	case dynamic != nil && ctx.Err() == nil:
+		return dynamic[0], nil
+	}
+	return "", i18n.Errorf("%s for linux/%s is not installed, and cannot be built: %w; install a release, or copy "+
+		"that program to %s", programs[0], processor, err, f.UserFile(programs[0], processor))
+}
+
+// Agent returns the command of an agent for a processor.
+func (f Finder) Agent(ctx context.Context, processor string) ([]string, error) {
+	programs := []Program{Agent}
+	if len(f.Own) > 0 {
+		programs = append(programs, Workbench)
+	}
+	file, err := f.Find(ctx, processor, programs...)
+	if err != nil {
+		return nil, err
+	}
+	if len(f.Own) > 0 && slices.Contains(f.candidates(Workbench, processor), file) {
+		return append([]string{file}, f.Own[1:]...), nil
+	}
+	return []string{file}, nil
+}
+
+// FindUsual is Find for machines whose processor is not known: for amd64, and for that of this host. One is enough.
+func (f Finder) FindUsual(ctx context.Context, programs ...Program) error {
+	_, usual := f.Find(ctx, "amd64", programs...)
+	if _, own := f.Find(ctx, runtime.GOARCH, programs...); own == nil {
+		return nil
+	}
+	return usual
+}
+
+// Installed returns a finder that builds nothing, so that it answers at once.
+func (f Finder) Installed() Finder {
+	f.Source = Source{}
+	return f
+}
+
+// UserFile returns where the user may put a program.
+func (f Finder) UserFile(p Program, processor string) string {
+	return filepath.Join(f.Store, string(p)+"-linux-"+processor)
+}
+
+// candidates returns the files that may be a program, the best first.
+func (f Finder) candidates(p Program, processor string) (files []string) {
+	if len(f.Own) > 0 {
+		self := f.Own[0]
+		if p == Workbench {
+			files = append(files, self)
+		}
+		if real, err := filepath.EvalSymlinks(self); err == nil { // on macOS, os.Executable may name a link
+			self = real
+		}
+		bin, system := filepath.Dir(self), "linux-"+processor
+		files = append(files, filepath.Join(bin, string(p)), filepath.Join(bin, string(p)+"-"+system),
+			filepath.Join(bin, "..", "lib", "roboconf", system, string(p)))
+		if file, current := f.built(p, processor); current {
+			files = append(files, file)
+		}
+	}
+	if f.Store != "" {
+		files = append(files, f.UserFile(p, processor))
+	}
+	return files
+}
+
+// ErrDynamic is the error for a program that needs libraries.
+var ErrDynamic = i18n.Errorf("it is dynamically linked, but containers may lack its libraries; " +
+	"build it with CGO_ENABLED=0, as make build does")
+
+var machines = map[string]elf.Machine{
+	"amd64": elf.EM_X86_64, "arm64": elf.EM_AARCH64, "arm": elf.EM_ARM, "386": elf.EM_386, "riscv64": elf.EM_RISCV,
+	"ppc64le": elf.EM_PPC64, "s390x": elf.EM_S390, "loong64": elf.EM_LOONGARCH,
+}
+
+// Check returns an error unless a file is a static Linux program for a processor. Any fits an unknown processor.
+func Check(file, processor string) error {
+	in, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	program, err := elf.NewFile(in)
+	if err != nil || program.OSABI != elf.ELFOSABI_NONE && program.OSABI != elf.ELFOSABI_LINUX {
+		return i18n.Errorf("%s is not a Linux program", file)
+	}
+	if wanted, known := machines[processor]; known && wanted != program.Machine {
+		return i18n.Errorf("%s is for another processor than %s", file, processor)
+	}
+	if slices.ContainsFunc(program.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
+		return i18n.Errorf("%s: %w", file, ErrDynamic)
+	}
+	return nil
+}
+
+// Processor returns the name of Go for what uname -m prints; "" if it is not known.
+func Processor(uname string) string {
+	return map[string]string{
+		"x86_64": "amd64", "aarch64": "arm64", "armv7l": "arm", "armv6l": "arm", "i686": "386", "riscv64": "riscv64",
+	}[uname]
+}
