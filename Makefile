@@ -8,6 +8,8 @@ export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath,$(shell go env GOFLAGS)) -trimpath
 # Programs have the time of their commit, whatever go env says: it decides which one replaces a manager.
 BUILD   := go build -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
+# SOURCE tells bin/roboconf where to build the Linux programs that it lacks.
+SOURCE  := github.com/roboconf/workbench/internal/sys/linuxbin.sourceDir=$(CURDIR)
 # RACEFLAGS are also those of internal/testing/testrun. Reports of races need no DWARF, which takes an eighth of the compilation.
 RACEFLAGS := -race -gcflags=all=-dwarf=false
 # TIMES=1 prints the times of the packages and of the slowest tests.
@@ -37,13 +39,24 @@ CATALOGUE := ./model/diag
 .DEFAULT_GOAL := help
 .PHONY: help build run test e2e e2e-setup soak test-kills test-kubernetes test-openstack check fmt fmt-check vet staticcheck race stories shell fresh
 .PHONY: compile compile-race screenshots bench bench-compare contest fuzz golden generate audit dist try-package clean
-.PHONY: stand-ins remove-stand-ins try-projects
+.PHONY: linux-programs cross stand-ins remove-stand-ins try-projects
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## make bin/roboconf; needs only Go
-	$(BUILD) -o bin/ ./cmd/...
+	@rm -f bin/roboconf*-linux-*
+	$(subst -s -w,-s -w -X "$(SOURCE)",$(BUILD)) -o bin/ ./cmd/...
+
+linux-programs: build ## add the Linux programs for amd64 and arm64 to bin/; otherwise roboconf builds them on demand
+	for arch in amd64 arm64; do for program in roboconf roboconf-agent; do \
+		GOOS=linux GOARCH=$$arch $(BUILD) -o bin/$$program-linux-$$arch ./cmd/$$program || exit 1; \
+	done; done
+
+cross: ## see that roboconf builds for macOS and Windows; without optimisation, which takes less time
+	for system in darwin/arm64 windows/amd64; do \
+		GOOS=$${system%/*} GOARCH=$${system#*/} $(BUILD) -gcflags='all=-N -l -dwarf=false' -o bin/cross/ ./cmd/... || exit 1; \
+	done
 
 compile: build ## compile the tests into the build cache, without running them
 	go list -export -test ./... >/dev/null

@@ -40,6 +40,19 @@ cd "$work/source"
 # programs DIR builds both programs for GOOS and GOARCH.
 programs() { go build -buildvcs=true -ldflags '-s -w' -o "$1/" ./cmd/roboconf ./cmd/roboconf-agent; }
 
+# linux_programs DIR adds the programs for containers and hosts that the platform lacks. LINUX_PROGRAMS selects fewer.
+linux_programs() {
+	local arch program file
+	for arch in amd64 arm64; do
+		[ "$GOOS/$GOARCH" != "linux/$arch" ] || continue
+		for program in ${LINUX_PROGRAMS:-roboconf roboconf-agent}; do
+			file=linux-$arch/$program
+			GOOS=linux GOARCH=$arch go build -buildvcs=true -ldflags '-s -w' -o "$work/$file" "./cmd/$program"
+			install -D "$work/$file" "$1/$file"
+		done
+	done
+}
+
 # agent_manual prints the manual page of the agent: its own help.
 agent_manual() {
 	printf '.TH ROBOCONF-AGENT 8 "%s" "Roboconf Workbench" "System Administration"\n' "$(date -d "@$SOURCE_DATE_EPOCH" '+%b %Y')"
@@ -90,7 +103,8 @@ for platform; do
 	tree=$work/$name
 	cp -r "$work/common" "$tree"
 	programs "$tree/bin"
-	licenses "$tree"/bin/* >"$tree/share/doc/roboconf/third-party-licenses.txt"
+	linux_programs "$tree/lib/roboconf"
+	licenses "$tree"/bin/* "$tree"/lib/roboconf/*/* >"$tree/share/doc/roboconf/third-party-licenses.txt"
 	for program in "$tree"/bin/*; do
 		base=$(basename "$program" .exe)
 		"$cyclonedx" bin -json -std -noserial -notimestamp -version "$version" -output "$work/out/$base${name#roboconf}.cdx.json" "$program" 2>"$work/log" ||

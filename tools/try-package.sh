@@ -20,6 +20,7 @@ files() { as_root find / -xdev -path /proc -prune -o -path /sys -prune -o -print
 
 if [ $# = 0 ]; then
 	platform=linux/$(go env GOARCH)
+	export LINUX_PROGRAMS=roboconf-agent # roboconf for the other processor would take minutes
 	say "build"
 	DIST=$work/here tools/dist.sh "$platform"
 	say "build again, in another directory"
@@ -53,6 +54,7 @@ has() { grep -F -e "$1" >/dev/null; } # reads to the end, so that the writer is 
 [ -z "$(command -v go)" ]
 roboconf --version | has " v$1 "
 roboconf-agent --version | has "v$1"
+find /usr/lib/roboconf -type f -executable | has /roboconf-agent
 zcat /usr/share/man/man1/roboconf-up.1.gz | has 'Run an application on this host'
 zcat /usr/share/man/man8/roboconf-agent.8.gz | has 'roboconf-agent'
 has __complete </usr/share/bash-completion/completions/roboconf

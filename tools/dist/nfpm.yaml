@@ -21,6 +21,9 @@ overrides:
 contents:
   - src: bin/*
     dst: /usr/bin/
+  - src: lib/roboconf
+    dst: /usr/lib/roboconf
+    type: tree
   - src: share/man/man1/*
     dst: /usr/share/man/man1/
   - src: share/man/man8/*
