@@ -168,7 +168,7 @@ func (e *Engine) TryMirrors(ctx context.Context, image string) (err error) {
 	if err != nil {
 		return err
 	}
-	c, err := e.openContainer(ctx, "", image, nil)
+	c, err := e.openContainer(ctx, "", image, nil, "host")
 	if err != nil {
 		return err
 	}
