@@ -11,6 +11,7 @@ import (
 	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
 	"github.com/roboconf/workbench/runtime/plugin/program"
@@ -47,16 +48,30 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command 
 
 // Shell is Handler.Shell for any container.
 func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []string) (int, error) {
+	if execwire.IsHelper(command) { // it needs nothing of the image, and ends with its input
+		return e.runAttached(ctx, id, t, client.ExecCreateOptions{Cmd: command, WorkingDir: "/"})
+	}
 	dir, env, err := e.shellStart(ctx, id)
 	if err != nil {
 		return 0, err
 	}
 	note := fmt.Sprintf("/dev/shm/.roboconf-shell-%d", time.Now().UnixNano()) // every container can write there
-	tty := t.Size != nil
 	o := client.ExecCreateOptions{
-		AttachStdin: true, AttachStdout: true, AttachStderr: true, TTY: tty, WorkingDir: dir,
-		Env: append(env, "TERM=xterm-256color"), Cmd: append([]string{"sh", "-c", shellRun, "sh", note}, command...),
+		WorkingDir: dir,
+		Env:        append(env, "TERM=xterm-256color"), Cmd: append([]string{"sh", "-c", shellRun, "sh", note}, command...),
 	}
+	defer func() { // it has usually ended already
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
+		defer cancel()
+		_, _ = e.exec(last, id, "", "sh", "-c", shellEnd, "sh", note)
+	}()
+	return e.runAttached(ctx, id, t, o)
+}
+
+// runAttached runs a program with the streams of a user, and returns its exit code.
+func (e *Engine) runAttached(ctx context.Context, id string, t Terminal, o client.ExecCreateOptions) (int, error) {
+	tty := t.Size != nil
+	o.AttachStdin, o.AttachStdout, o.AttachStderr, o.TTY = true, true, true, tty
 	made, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
 		return 0, err
@@ -66,11 +81,6 @@ func (e *Engine) Shell(ctx context.Context, id string, t Terminal, command []str
 		return 0, err
 	}
 	defer session.Close()
-	defer func() { // it has usually ended already
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), connectTimeout)
-		defer cancel()
-		_, _ = e.exec(last, id, "", "sh", "-c", shellEnd, "sh", note)
-	}()
 	stop := context.AfterFunc(ctx, session.Close)
 	defer stop()
 	go func() { // ends with the input or the session, because a read from a terminal cannot be cancelled

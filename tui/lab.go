@@ -171,24 +171,24 @@ func (rs *runs) failed(what i18n.Text, err error) {
 	rs.do(pane.Read{Title: i18n.Textf("Not done: %s", what), Text: rs.errorText(err)})
 }
 
-// shell opens a shell on the machine of an instance. It uses the terminal until it ends.
+// shell opens a shell on a machine, or the shell or client of an instance. It uses the terminal until it ends.
 func (rs *runs) shell(path string) {
 	if rs.lab == nil {
 		rs.message = pane.Tell{Text: pane.NothingRuns}
 		return
 	}
-	machine := rs.run.View().MachineOf(path)
-	cmd, err := rs.lab.Shell(machine)
+	command, path := rs.run.View().ShellOf(path)
+	cmd, err := rs.lab.Shell(path)
 	if err != nil {
 		rs.message = problem(err)
 		return
 	}
-	rs.ran("opened a shell", "shell", "--site", rs.deployed(), machine)
+	rs.ran("opened a shell", command, "--site", rs.deployed(), path)
 	rs.later(rs.cfg.Exec(cmd, func(err error) tea.Msg {
 		return outcome(func() {
-			rs.message = pane.Tell{Text: i18n.Textf("back from %s", machine)}
+			rs.message = pane.Tell{Text: i18n.Textf("back from %s", path)}
 			if err != nil {
-				rs.message.Text = i18n.Textf("back from %s: the shell ended with %s", machine, err)
+				rs.message.Text = i18n.Textf("back from %s: the shell ended with %s", path, err)
 			}
 		})
 	}))

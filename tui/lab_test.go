@@ -293,7 +293,7 @@ func (p *labour) looksInside() {
 		p.t.Errorf("opened %v", p.visits)
 	}
 	p.Keys("x")
-	if len(p.Executed) != 1 || p.Executed[0] != "sh -c /front" {
+	if len(p.Executed) != 1 || p.Executed[0] != "sh -c /front/haproxy" {
 		p.t.Errorf("gave the screen to %v", p.Executed)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 )
@@ -32,6 +33,10 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 			err = d.schedule(p, name)
 		case slices.Contains(p.manual, name):
 			_, err = d.machineType([]string{p.component(name)})
+		case detect.IsInteractive(name):
+			line := p.processes[slices.IndexFunc(p.processes, func(line process) bool { return line.name == name })]
+			d.note("%s has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
+				name, web, line.command)
 		case name != web && name != release:
 			var machine string
 			if machine, err = d.appMachine(p, name, 1); err == nil {

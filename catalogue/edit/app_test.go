@@ -98,6 +98,12 @@ func TestABuildScriptGetsItsTools(t *testing.T) {
 	p.has("graph/Shop/recipe.properties", "python3-venv")
 }
 
+func TestAConsoleIsNoWorker(t *testing.T) {
+	p := withFlask(t, "Procfile", "web: gunicorn app:app\nconsole: python3\n")
+	p.contains(p.change(p.addApp(App{Form: SourceForm})), "roboconf exec web -- python3")
+	p.has(instancesFile, "!ShopConsole")
+}
+
 func TestAnImageHasAComponentForEachProcess(t *testing.T) {
 	p := withFlask(t, "Procfile", "web: gunicorn app:app\nrelease: python app.py\nmail: python mail.py > $LOG\n"+
 		"report: python report.py\nconsole: python\n")

@@ -24,7 +24,7 @@ var helpGroups = []struct{ title, commands string }{
 	{"Simulate it:", "sim test what-if calibrate"},
 	{"Run it on this host:", "up down bind image volume"},
 	{"Run it in an environment, on hosts or in a cloud:", "env push plan diff back destroy config secret trust login logout"},
-	{"Look at what runs, here or with --at ENVIRONMENT:", "status open why logs history rules shell drift"},
+	{"Look at what runs, here or with --at ENVIRONMENT:", "status open why logs history rules exec forward shell drift"},
 	{"Operate and repair it:", "do run fault doctor orphans clean dead-letters manage token"},
 }
 

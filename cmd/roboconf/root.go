@@ -125,6 +125,7 @@ func rootCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	why, whatIf := simulate.WhyCommand(s, h), simulate.WhatIfCommand(s, h)
 	logs, shell, open := operate.LogsCommand(s, h), operate.ShellCommand(s, h), access.OpenCommand(s, h)
+	exec, forward := operate.ExecCommand(s, h), operate.ForwardCommand(s, h)
 	deployed := []*cobra.Command{
 		operate.DownCommand(s, h), operate.DestroyCommand(s, h), up.BackCommand(s, h), operate.StatusCommand(s, h),
 		operate.RulesCommand(s, h), operate.DriftCommand(s, h),
@@ -132,7 +133,7 @@ func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	}
 	operating := []*cobra.Command{
 		why, whatIf, logs, shell, operate.LettersCommand(s, h), operate.FaultCommand(s, h), operate.DoCommand(s, h),
-		operate.RunCommand(s, h), open, access.TokenCommand(s, h),
+		operate.RunCommand(s, h), open, access.TokenCommand(s, h), exec, forward,
 	}
 	reach.InEnvironments(s, slices.Concat(deployed, operating)...)
 	ofFiles := []*cobra.Command{
@@ -146,6 +147,8 @@ func commands(s cli.Streams, h *reach.Host) []*cobra.Command {
 	h.PrependApplication(whatIf, simulate.BeginsWithApplication)
 	h.AcceptApplication(logs)
 	h.AcceptApplication(shell)
+	h.AcceptApplication(exec)
+	h.AcceptApplication(forward)
 	h.AcceptApplication(open)
 	return slices.Concat(deployed, operating, ofFiles, []*cobra.Command{
 		projects.InitCommand(s), projects.NewCommand(s), authoring.AddCommand(s), authoring.PackagesCommand(s, h),

@@ -96,6 +96,7 @@ func TestPushThroughABastion(t *testing.T) {
 	p.roboconf(t, "4 of 4 started", "push", "--yes", "--to", "staging", p.dir)
 	p.roboconf(t, "the database is "+p.Addresses[1], "logs", "--site", on, "/web")
 	p.roboconf(t, "admin", "shell", "--site", p.dir, "--at", "staging", "/db", "whoami")
+	p.roboconf(t, "root", "exec", "--site", p.dir, "--at", "staging", "db", "whoami")
 
 	clone := filepath.Join(t.TempDir(), "clone")
 	if err := os.CopyFS(clone, os.DirFS(p.dir)); err != nil {

@@ -232,6 +232,7 @@ func TestPushToAManager(t *testing.T) {
 	p.roboconfIn(t, elsewhere, "6 of 6 started", "status", "--at", "staging")
 	p.roboconfIn(t, elsewhere, "the database is ", "logs", "--at", "staging", "/web1")
 	p.roboconfIn(t, elsewhere, "root", "shell", "--at", "staging", "/db", "--", "whoami")
+	p.roboconfIn(t, elsewhere, "ROBOCONF_INSTANCE_PATH=/db/", "exec", "--at", "staging", "db", "--", "env")
 	instances := filepath.Join(elsewhere, "instances", "model.instances")
 	text, err := os.ReadFile(instances)
 	if err != nil {

@@ -56,6 +56,9 @@ func TestGoOnScratch(t *testing.T) {
 	wait.True(t, "another agent runs", func() bool { now := p.agentProcesses(id); return len(now) == 2 && now[1] != own[1] })
 	p.write("roboconf/graph/main.graph", p.read("roboconf/graph/main.graph")+"# a comment\n")
 	p.expect(p.up(), "up to date")
+	refusal, _ := p.try("roboconf", "exec", "web")
+	p.expect(refusal, "its image has no shell")
+	p.expect(p.getForwarded("web"), "^one")
 	p.expect(p.get("/"), "^one"+started+" start$")
 
 	p.write("version", "two\n")

@@ -133,6 +133,7 @@ def index() -> str:
 	out := p.checkEdits("app.py", "requirements.txt", pages,
 		"PIP_INDEX_URL="+noMirror, "PIP_EXTRA_INDEX_URL="+noMirror, "PIP_RETRIES=0")
 	p.expect(out, "built on Debian 12 with python3")
+	p.checkExec()
 
 	p.environ = online
 	p.write("schema.sql", p.read("schema.sql")+"-- the job runs again, and drops nothing\n")

@@ -232,7 +232,9 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 			s.Restart = types.RestartPolicyOnFailure // it may be a script that ends
 		case detect.IsInteractive(next.name):
 			s.Scale = new(0)
-			c.noteAt(next.at, s.Name, Changed, "", "it has no instance, because it needs a terminal")
+			c.noteAt(next.at, s.Name, Changed, "",
+				"it has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
+				detect.WebProcess, next.command)
 		}
 		c.project.Services[s.Name], p.processes = s, append(p.processes, s.Name)
 		if next.name == detect.WebProcess {

@@ -162,7 +162,8 @@ func (p *Project) hasWorkers() bool {
 
 // IsInteractive reports whether a name is a usual one for a process that users start by hand.
 func IsInteractive(process string) bool {
-	return slices.Contains([]string{"console", "shell", "rake"}, process)
+	const names = "console dbconsole shell dbshell bash repl irb tinker rake"
+	return slices.Contains(strings.Fields(names), strings.ToLower(process))
 }
 
 // choose returns the language of a project, and sets its Manifest.

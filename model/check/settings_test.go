@@ -146,7 +146,8 @@ func TestWrongRecipeSettings(t *testing.T) {
 		"graph/db/recipe.properties:5:1 X_SETTING (restrt; run; ready; reload; packages; user; source; source.files; sync; " +
 			"restart; restart.delay; job; on-lost; on-missing-import; stop-signal; stop-order; " +
 			"timeout.start; timeout.deploy; timeout.update; " +
-			"timeout.stop; timeout.undeploy; timeout.initialize; timeout.drain; timeout.ready; image; build)",
+			"timeout.stop; timeout.undeploy; timeout.initialize; timeout.drain; timeout.ready; " +
+			"exec.setup; exec.client; image; build)",
 		"graph/db/recipe.properties:6:17 X_SETTING (long; 90s; 15m)",
 	})
 }

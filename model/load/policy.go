@@ -37,6 +37,8 @@ const (
 	KeySync         = "sync"
 	KeySource       = "source"
 	KeySourceFiles  = "source.files"
+	KeyExecSetup    = "exec.setup"
+	KeyExecClient   = "exec.client"
 	KeyDrain        = KeyTimeout + "drain"
 )
 
@@ -60,7 +62,7 @@ var RecipeKeys = []string{
 	KeyRun, KeyReady, KeyReload, KeyPackages, KeyUser, KeySource, KeySourceFiles, KeySync,
 	KeyRestart, KeyRestartDelay, KeyJob, KeyOnLost, KeyOnMissing, model.KeyStopSignal, model.KeyStopOrder,
 	KeyTimeout + "start", KeyTimeout + "deploy", KeyTimeout + "update", KeyTimeout + "stop", KeyTimeout + "undeploy",
-	KeyTimeout + "initialize", KeyDrain, model.KeyReadyTimeout,
+	KeyTimeout + "initialize", KeyDrain, model.KeyReadyTimeout, KeyExecSetup, KeyExecClient,
 }
 
 // RecipeKeysOf returns the RecipeKeys of an image or of another recipe. An image stops as image.Keys say.
@@ -102,6 +104,8 @@ func newRecipeSchema(ofImage, ofSource bool) properties.Schema {
 		KeyRun:          {Command: true, Misnomers: []string{"command", "cmd", "exec"}},
 		KeyReady:        {Type: readyType, Command: true, Strict: true, Misnomers: []string{"health", "readiness"}},
 		KeyReload:       {Type: reloadType, Command: true, Strict: true},
+		KeyExecSetup:    {Command: true},
+		KeyExecClient:   {Command: true},
 		KeyPackages:     {Type: packagesType, Strict: true},
 		KeyUser:         {Type: userType, Strict: true},
 		KeySync:         {Type: syncType, Strict: true},

@@ -86,6 +86,14 @@ type Exit struct {
 	Released bool
 }
 
+// ViewOf returns the data that a recipe of an instance would get now; the zero View for an unknown path.
+func (a *Agent) ViewOf(path string) View {
+	if i, known := a.paths[path]; known {
+		return a.view(i)
+	}
+	return View{}
+}
+
 // view returns the data for a recipe of instance i.
 func (a *Agent) view(i int32) View {
 	in := &a.insts[i]

@@ -100,6 +100,8 @@ type Config struct {
 	Level *slog.LevelVar
 	// Reset makes the agent undeploy everything and delete its state (LC-106), like the manager's agent.reset.
 	Reset bool
+	// Sessions lets roboconf exec and forward reach the instances. This program must be that of package launch.
+	Sessions bool
 	// NoSync skips fsync. It is meant for many agents in one process.
 	NoSync bool
 	Log    *slog.Logger // nil for no log
@@ -228,6 +230,7 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 		c: c, journal: j, blobs: blobs, watched: &journaledAgent{a: a}, deliveries: map[*messageEnvelope]bus.Delivery{},
 		disk: newTasks(), runs: make(chan agent.Run, 1), keepTempDir: tempDirKeeper(c.Environ),
 		setup: setupState{deadline: time.Now().Add(deviceTimeout)}, conflicts: make(chan struct{}, 1),
+		betweenRecipes: make(chan func()),
 	}
 	if h.secrets.kept, err = readSecrets(c.path(secretsFile)); err != nil {
 		c.Log.Warn("read the secrets of an earlier process: the manager is asked again", "error", err)
@@ -262,6 +265,7 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 		h.all.Wait()
 		err = errors.Join(err, h.services.Close(h.released), h.shutDown())
 	}()
+	defer h.serveSessions()()
 	for _, m := range left.Inbox { // before new messages from the bus
 		h.loop.Post(fsm.Delivered{Msg: m})
 	}

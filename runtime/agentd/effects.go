@@ -54,6 +54,8 @@ type effectHandler struct {
 	respawns   map[string]<-chan struct{}        // by path; each is closed at its end
 	left       leaving                           // the last change of the broker
 
+	betweenRecipes chan func() // to the goroutine that runs recipes
+
 	conflicts chan struct{} // gets a value for a bus.ErrConflict; capacity 1
 
 	exclusive sync.Mutex    // held by a recipe until its end is posted, and by a restart for patches
@@ -84,6 +86,9 @@ type retry struct{}
 func (w *journaledAgent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	w.counts = append(w.counts, w.a.Counts())
 	switch ev := ev.(type) {
+	case viewRequest:
+		ev.view <- w.a.ViewOf(ev.path)
+		return nil
 	case programsQuery:
 		ev <- w.a.Programs(now)
 		return nil
@@ -111,7 +116,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 			acks++
 		}
 		switch s.Event.(type) {
-		case retry, programsQuery:
+		case retry, programsQuery, viewRequest:
 			step.Event = agent.Output{} // an event that the journal leaves out
 		}
 		h.steps = append(h.steps, step)

@@ -45,6 +45,8 @@ func (h *effectHandler) recipes(ctx context.Context) {
 			return
 		case r := <-h.runs:
 			h.one(ctx, r)
+		case do := <-h.betweenRecipes:
+			do()
 		}
 	}
 }

@@ -2,6 +2,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os/exec"
@@ -295,12 +296,15 @@ func (r *Run) operate(ctx context.Context) {
 	}
 }
 
-// Shell returns the program that opens a shell on a machine: roboconf shell.
+// Shell returns the program that opens a shell on a machine or in an instance.
 func (r *Run) Shell(path string) (*exec.Cmd, error) {
-	if status, there := r.current().App.Status(path); !there || !status.Machine || status.Gen == 0 {
-		return nil, i18n.Errorf(i18n.Textf("%s is no machine that runs", path))
+	view := r.View()
+	machine := view.MachineOf(path)
+	if status, there := r.current().App.Status(machine); !there || !status.Machine || status.Gen == 0 {
+		return nil, i18n.Errorf(i18n.Textf("%s is no machine that runs", cmp.Or(machine, path)))
 	}
-	command := append(slices.Clone(r.in.Shell), path)
+	verb, path := view.ShellOf(path)
+	command := slices.Concat(r.in.Shell[:1], []string{verb}, r.in.Shell[2:], []string{path})
 	return exec.Command(command[0], command[1:]...), nil // no context: it ends when the user leaves it
 }
 

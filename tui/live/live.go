@@ -55,8 +55,8 @@ type Lab interface {
 	Run
 	// News receives a value when there is a new view. It is closed when the run ends, for any reason.
 	News() <-chan struct{}
-	// Shell returns the program that opens a shell on a machine.
-	Shell(machine string) (*exec.Cmd, error)
+	// Shell returns the program that opens a shell on a machine or in an instance.
+	Shell(path string) (*exec.Cmd, error)
 	// Console returns a link that logs a browser in and shows a page of this application. It may take long.
 	Console(ctx context.Context, page api.ConsolePage) (string, error)
 	// Externals returns what the application imports from others, sorted.
@@ -267,6 +267,15 @@ func (v *View) Empty() bool {
 
 // Simulated reports whether everything is simulated, so that there are no logs and no shells.
 func (v *View) Simulated() bool { return v != nil && v.Log == nil }
+
+// ShellOf returns the command of roboconf that opens a shell for an instance, and its path. An instance without real
+// files gets that of its machine.
+func (v *View) ShellOf(path string) (command, target string) {
+	if s, known := v.Status(path); known && v.Real && !s.Machine && s.State != lifecycle.NotDeployed {
+		return "exec", path
+	}
+	return "shell", v.MachineOf(path)
+}
 
 // MachineOf returns the path of the machine that an instance runs on, or its own path for a machine; "" if there is
 // none.

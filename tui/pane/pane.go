@@ -99,7 +99,7 @@ type (
 	Break struct{ Fault fault.Fault }
 	// Load sets what the probes of a simulation measure.
 	Load struct{ Load scenario.Load }
-	// Shell opens a shell on the machine of an instance.
+	// Shell opens a shell on a machine or in an instance.
 	Shell struct{ Path string }
 	// Browse opens the address of an instance in the browser.
 	Browse struct{ Path string }

@@ -89,6 +89,7 @@ func Images(t *testing.T, c Cluster, f ImageFacts) {
 	log := s.checkStarts(t, f.Hostname, "first", "second")
 	s.Run(t, "no drift", "drift")
 	s.Run(t, log, "shell", "/store", "--", "cat", "/data/log")
+	s.Run(t, log, "exec", "/store", "--", "cat", "/data/log")
 
 	s.Edit(t, storeDockerfile, "CMD ", "CMD echo no $((6 * 7)) here >&2; exit 3; ")
 	plan := s.Run(t, "its image changed", "push", "--plan")

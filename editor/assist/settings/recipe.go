@@ -80,6 +80,14 @@ func describedKeys() map[string]key {
 // recipeKeys returns the keys of load.RecipeKeys in their order, then those of images.
 func recipeKeys(ofImage bool) []key {
 	known := describedKeys()
+	known[load.KeyExecSetup] = key{
+		value: "${1:export PAGER=cat}",
+		does:  "A line of a shell that runs before each command of `roboconf exec`, for instance to set variables.",
+	}
+	known[load.KeyExecClient] = key{
+		value: "${1:psql}",
+		does:  "What `roboconf exec` opens without a command, such as the client of a database. By default a shell.",
+	}
 	known[model.KeyStopSignal] = key{
 		value: "${1:INT}", fallback: "TERM", values: load.Signals, does: "The signal that asks the service to end.",
 	}

@@ -43,7 +43,7 @@ const (
 	clouds = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "
 	system = `
 		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
-		internal/sys/freeport internal/sys/linuxbin internal/secretenv
+		internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
 		internal/sys/procmark internal/shellword internal/codec/wal `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
@@ -217,6 +217,7 @@ var mayReach = []importRule{
 	{"internal/secretenv", leaf, ""},
 	{"internal/testing/seed", leaf, ""},
 	{"internal/shellword", leaf, ""},
+	{"internal/execwire", leaf, ""},
 	{"runtime/sources", "checks, watchers and the manager share it", language + sourceParts},
 	{"internal/config/sshurl", leaf, ""},
 	{"internal/config/targetkeys", "it has tables and rules for text, which model, editor and handlers use", `
@@ -279,6 +280,8 @@ var mayReach = []importRule{
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... internal/testing/wait github.com/rabbitmq/amqp091-go`},
 	{"runtime/agentd/journal", "the journal knows the agent's state machine, but no brokers or recipes", values + `
 		runtime/fsm runtime/agent`},
+	{"runtime/agentd/session", "it runs commands like the services of the agent", values + `
+		runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... runtime/bus/reconnect

@@ -18,12 +18,14 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/secretenv"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/agentd/pid1"
+	"github.com/roboconf/workbench/runtime/agentd/session"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/bus/amqp"
 	"github.com/roboconf/workbench/runtime/patch"
@@ -61,6 +63,10 @@ const usualConfig = "/etc/roboconf-agent/agent.properties"
 
 // Run runs the program until the context ends and the agent has drained (LC-105). It returns the exit code.
 func (p *Program) Run(ctx context.Context) int {
+	if q, found := execwire.ParseRequest(p.Args); found {
+		session.Main(ctx, q)
+		return Fine
+	}
 	debug.SetGCPercent(25) // an agent needs 1 MiB; by default, it would grow to 4 MiB before garbage is collected
 	if address := os.Getenv(pid1.ProbeVariable); address != "" {
 		fmt.Fprintln(p.Out, pid1.Probe(address))
@@ -351,7 +357,7 @@ func (r *resolved) identity() error {
 // agent creates everything that the agent works with. end closes its log.
 func (p *Program) agent(r *resolved) (c agentd.Config, end func(), err error) {
 	c = r.config
-	c.Version, c.Reset = p.Version, r.reset
+	c.Version, c.Reset, c.Sessions = p.Version, r.reset, true
 	level := &slog.LevelVar{}
 	word, err := agentd.Level(r.values["log-level"])
 	if err != nil {

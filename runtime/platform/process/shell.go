@@ -6,11 +6,14 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/creack/pty"
 
+	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/platform"
 )
@@ -21,6 +24,10 @@ const drainTimeout = 200 * time.Millisecond
 // Shell runs a program in the folder of a machine.
 func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Terminal, command []string) (int, error) {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	if execwire.IsHelper(command) {
+		cmd = exec.CommandContext(ctx, filepath.Join(p.dir(m.Key), "data", execwire.Link), command[1:]...)
+		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // it ends its program first
+	}
 	cmd.Dir = p.dir(m.Key)
 	cmd.Env = append(os.Environ(), "ROBOCONF_MACHINE_ADDRESS="+m.Address)
 	run := runWithPipes
@@ -30,6 +37,10 @@ func (p provider) Shell(ctx context.Context, m platform.Machine, t platform.Term
 	err := run(cmd, t)
 	if ended, is := errors.AsType[*exec.ExitError](err); is {
 		return ended.ExitCode(), nil
+	}
+	if execwire.IsHelper(command) && errors.Is(err, os.ErrNotExist) { // as on other platforms; the client explains it
+		_, err = io.WriteString(t.Err, err.Error())
+		return 127, err
 	}
 	if err != nil {
 		err = i18n.Errorf("open a shell on %s: %w", m.Key.Scope, err)

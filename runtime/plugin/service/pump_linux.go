@@ -2,11 +2,9 @@ package service
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"syscall"
-	"unsafe"
 
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/program"
@@ -17,7 +15,7 @@ func (v *service) connect(d *process.Direct, p program.Program) (closeStreams fu
 	closeStreams = func() { _, _ = d.Output.Close(), d.Input.Close() } // either may be nil
 	if p.TTY {
 		var master *os.File
-		if master, d.Output, err = openTerminal(); err == nil {
+		if master, d.Output, err = process.OpenTerminal(); err == nil {
 			d.Input, d.Terminal = d.Output, true
 			v.addPump(master)
 		}
@@ -49,28 +47,6 @@ func openPipe(name string) (*os.File, error) {
 		return nil, err
 	}
 	return os.NewFile(uintptr(fd), name), nil
-}
-
-// openTerminal opens a pseudoterminal (pts(4)).
-func openTerminal() (master, terminal *os.File, err error) {
-	fd, err := syscall.Open("/dev/ptmx", syscall.O_RDWR|syscall.O_NOCTTY|syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
-	if err != nil {
-		return nil, nil, err
-	}
-	master = os.NewFile(uintptr(fd), "/dev/ptmx")
-	var locked, number uint32
-	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, uintptr(fd), syscall.TIOCSPTLCK, uintptr(unsafe.Pointer(&locked)))
-	if errno == 0 {
-		_, _, errno = syscall.Syscall(syscall.SYS_IOCTL, uintptr(fd), syscall.TIOCGPTN, uintptr(unsafe.Pointer(&number)))
-	}
-	if errno != 0 {
-		return nil, nil, errors.Join(errno, master.Close())
-	}
-	name := fmt.Sprintf("/dev/pts/%d", number)
-	if fd, err = syscall.Open(name, syscall.O_RDWR|syscall.O_NOCTTY|syscall.O_CLOEXEC, 0); err != nil {
-		return nil, nil, errors.Join(err, master.Close())
-	}
-	return master, os.NewFile(uintptr(fd), name), nil
 }
 
 // readPipes begins to copy the output of the program, and what is written to that of the first process.

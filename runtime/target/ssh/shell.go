@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/target"
@@ -37,6 +39,10 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 	if err != nil {
 		return 0, failure(op, spec, err)
 	}
+	line, prefix, err := c.shellCommand(ctx, s, command)
+	if err != nil {
+		return 0, failure(op, spec, err)
+	}
 	session, err := c.session(ctx)
 	if err != nil {
 		return 0, failure(op, spec, err)
@@ -49,7 +55,7 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 		return 0, failure(op, spec, err)
 	}
 	go func() { // ends with the input or the session, because a read from a terminal cannot be cancelled
-		_, _ = io.Copy(input, t.In)
+		_, _ = io.Copy(input, io.MultiReader(strings.NewReader(prefix), t.In))
 		_ = input.Close()
 	}()
 	if t.Size != nil {
@@ -61,11 +67,24 @@ func (h *Handler) Shell(ctx context.Context, spec target.Spec, t Terminal, comma
 		defer close(ended)
 		go resize(session, t, ended)
 	}
-	err = session.Run(shellword.Remote(command...))
+	err = session.Run(line)
 	if code := (*ssh.ExitError)(nil); errors.As(err, &code) {
 		return code.ExitStatus(), nil
 	}
 	return 0, failure(op, spec, err)
+}
+
+// runHelper is a script for settings.call. The folder is that of machine.sh.
+const runHelper = `shift 2; exec "$HOME/.roboconf/machine/data/` + execwire.Link + `" "$@"`
+
+// shellCommand returns the line that runs a command, and the text that its input must begin with. Only the helper of
+// roboconf exec gets the account of the agent.
+func (c *connection) shellCommand(ctx context.Context, s settings, command []string) (line, prefix string, err error) {
+	if !execwire.IsHelper(command) {
+		return shellword.Remote(command...), "", nil
+	}
+	line, prefix = s.call(runHelper, "session", command[1:]...)
+	return line, prefix, c.checkPassword(ctx, s.password)
 }
 
 func resize(session *ssh.Session, t Terminal, ended <-chan struct{}) {

@@ -23,7 +23,8 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Use:   "shell [DIR|NAME] PATH [-- PROGRAM ARGUMENTS...]",
 		Short: "Open a shell on a machine",
 		Long: "Opens a shell on the machine of the instance at PATH, as root, or runs a program there. A machine that is a container has its own\n" +
-			"file system; a machine that is a process has a folder of this host. The exit code is that of the program.",
+			"file system; a machine that is a process has a folder of this host. The exit code is that of the program.\n" +
+			"For the folder, the account and the variables of an instance, use roboconf exec.",
 		Example: "  roboconf shell /app1\n  roboconf shell --site Lamp /back/mysql -- mysql -e 'show databases'",
 		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -35,11 +36,25 @@ func ShellCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return shell(cmd.Context(), s, d.Client, api.ShellRequest{Path: withSlash(cmd.Context(), d, args[0]), Command: args[1:]})
 		},
 	}
-	cmd.Flags().StringVar(&named, "site", "", "folder or name of the application (default: this folder, or the only deployment)")
+	cmd.Flags().StringVar(&named, "site", "", siteUsage)
 	return cmd
 }
 
 func shell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequest) error {
+	q.TerminalSize = terminalSize(s)
+	return attach(ctx, s, func(ctx context.Context, t client.Streams) (int, error) { return c.Shell(ctx, q, t) })
+}
+
+// terminalSize returns the size of the user's terminal; zero unless input and output are one.
+func terminalSize(s cli.Streams) api.TerminalSize {
+	if out := cli.TerminalOf(s.Out); out != nil && cli.TerminalOf(s.In) != nil {
+		return sizeOf(out)
+	}
+	return api.TerminalSize{}
+}
+
+// attach gives the streams of the user to a program on a machine. The error has its exit code.
+func attach(ctx context.Context, s cli.Streams, run func(context.Context, client.Streams) (int, error)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	t := client.Streams{In: s.In, Out: s.Out, Err: s.Err}
@@ -48,14 +63,14 @@ func shell(ctx context.Context, s cli.Streams, c *client.Client, q api.ShellRequ
 		t.In = in
 	}
 	if in, out := cli.TerminalOf(s.In), cli.TerminalOf(s.Out); in != nil && out != nil {
-		q.TerminalSize, t.Sizes = sizeOf(out), sizesOf(ctx, out)
+		t.Sizes = sizesOf(ctx, out)
 		was, err := term.MakeRaw(in.Fd()) // the machine handles every key itself
 		if err != nil {
 			return i18n.Errorf("use this terminal: %w", err)
 		}
 		defer func() { _ = term.Restore(in.Fd(), was) }() // there is nothing else to try
 	}
-	code, err := c.Shell(ctx, q, t)
+	code, err := run(ctx, t)
 	if err == nil && code != 0 {
 		return cli.ExitCode(code)
 	}

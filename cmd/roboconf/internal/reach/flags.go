@@ -124,7 +124,7 @@ func (h *Host) isEnvironment(cmd *cobra.Command, arg string) bool {
 func (h *Host) AcceptApplication(cmd *cobra.Command) {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 || SiteFlag(cmd).Changed || cmd.ValidateArgs(args[1:]) != nil ||
+		if len(args) == 0 || cmd.ArgsLenAtDash() == 1 || SiteFlag(cmd).Changed || cmd.ValidateArgs(args[1:]) != nil ||
 			!h.namesApplication(args[0]) && !namesByLogin(cmd, args[0]) {
 			return run(cmd, args)
 		}

@@ -19,5 +19,6 @@ cd "$ROBOCONF_FILES_DIR" || exit
 export_imports
 if [[ ${port-} ]]; then export PORT=$port; fi
 
+if (($#)); then exec "$@"; fi # from roboconf exec
 procfile_line=$(procfile_command)
 exec bash --norc -c "$procfile_line"

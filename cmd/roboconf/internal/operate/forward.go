@@ -1,0 +1,198 @@
+package operate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/internal/execwire"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/client"
+)
+
+const forwardHelp = `Brings TCP ports of an instance to 127.0.0.1 of this host, until Ctrl-C. They need not be published,
+and may be open only on the loopback address of the machine. After a restart or a replacement, new
+connections go to the new process.
+
+INSTANCE is named as for roboconf exec. Without PORT it takes that of the instance, and prints the
+URL of a database. Without LOCAL it takes the same number here, or a free one if that is busy.`
+
+// ForwardCommand returns roboconf forward.
+func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	named, showPassword := "", false
+	cmd := &cobra.Command{
+		Use:     "forward [DIR|NAME] INSTANCE [[LOCAL:]PORT...]",
+		Short:   "Bring a port of an instance to this host",
+		Long:    forwardHelp,
+		Example: "  roboconf forward web 5678\n  roboconf forward --at prod postgresql 15432:5432",
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 || strings.Trim(args[0], "0123456789:") == "" {
+				return errNoInstance
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			ports, err := parsePorts(args[1:])
+			if err != nil {
+				return err
+			}
+			d, err := h.Site(ctx, named)
+			if err != nil {
+				return err
+			}
+			reach.NameImplied(s, named, d)
+			link := &redialer{site: d, dial: func() (reach.Deployed, error) { return h.Site(ctx, named) }}
+			f := &forwarder{
+				name: args[0], anyInstance: len(args) > 1, status: link.status, open: link.open, report: s.Report,
+				opening: make(chan struct{}, maxOpening),
+			}
+			return forward(ctx, s, f, ports, showPassword)
+		},
+	}
+	cmd.Flags().StringVar(&named, "site", "", siteUsage)
+	cmd.Flags().BoolVar(&showPassword, "show-password", false, "print the URL of a database with its password")
+	return cmd
+}
+
+// redialer reaches a deployment again after its connection was lost, as when a laptop has slept.
+type redialer struct {
+	dial func() (reach.Deployed, error)
+	mu   sync.Mutex
+	site reach.Deployed
+}
+
+func (r *redialer) status(ctx context.Context) (api.Status, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	st, err := r.site.Status(ctx)
+	if errors.Is(err, client.ErrConnection) || errors.Is(err, api.ErrEnded) {
+		if again, err := r.dial(); err == nil && again.Name == r.site.Name && again.Environment == r.site.Environment {
+			r.site = again
+			return again.Status(ctx)
+		}
+	}
+	return st, err
+}
+
+func (r *redialer) open(ctx context.Context, q execwire.Request) (*execwire.Session, error) {
+	r.mu.Lock()
+	c := r.site.Client
+	r.mu.Unlock()
+	return openSession(ctx, c, q)
+}
+
+// portPair is a port of this host with one of an instance. 0 stands for the default.
+type portPair struct{ local, remote uint16 }
+
+func parsePorts(args []string) (pairs []portPair, err error) {
+	if len(args) == 0 {
+		return []portPair{{}}, nil
+	}
+	for _, arg := range args {
+		var p portPair
+		for _, part := range strings.SplitN(arg, ":", 2) {
+			n, err := strconv.ParseUint(part, 10, 16)
+			if err != nil || n == 0 {
+				return nil, i18n.Errorf("%q is no TCP port; write PORT or LOCAL:PORT, with numbers from 1 to 65535", arg)
+			}
+			p = portPair{p.remote, uint16(n)}
+		}
+		pairs = append(pairs, p)
+	}
+	return pairs, nil
+}
+
+// forward opens the ports, says how to use them, and serves them until ctx ends.
+func forward(ctx context.Context, s cli.Streams, f *forwarder, ports []portPair, showPassword bool) error {
+	path, info, err := f.describe(ctx)
+	if err != nil {
+		return err
+	}
+	if ports[0].remote == 0 && info.Port == 0 {
+		return i18n.Errorf("%s exports no port; name one, as in: roboconf forward %s 8080", path, f.name)
+	}
+	listeners, err := listenAll(ports, info)
+	for _, l := range listeners {
+		defer l.Close()
+	}
+	if err != nil {
+		return err
+	}
+	for k, l := range listeners {
+		remote := cmp.Or(ports[k].remote, info.Port)
+		s.Print("%s leads to port %d of %s", l.Addr().String(), remote, path)
+		if address, hidden := localURL(info.URL, l.Addr().String(), showPassword); address != "" && remote == info.Port {
+			if s.Print("connect to %s", address); hidden {
+				s.Print("--show-password adds the password")
+			}
+		}
+	}
+	s.Say("Ctrl-C ends the forwarding")
+	serving, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var all sync.WaitGroup
+	for k, l := range listeners {
+		all.Go(func() { fail(f.serve(serving, l, ports[k].remote)) })
+	}
+	if all.Wait(); ctx.Err() != nil {
+		return nil
+	}
+	return context.Cause(serving)
+}
+
+// listenAll opens the local ports. It returns those that are open also with an error.
+func listenAll(ports []portPair, info execwire.Info) (listeners []net.Listener, err error) {
+	listen := func(port uint16) (net.Listener, error) {
+		return net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(port)))
+	}
+	for _, p := range ports {
+		wanted := cmp.Or(p.local, p.remote, info.Port)
+		loops := info.Network == execwire.Network() &&
+			slices.ContainsFunc(ports, func(o portPair) bool { return cmp.Or(o.remote, info.Port) == wanted })
+		switch {
+		case loops && p.local != 0:
+			return listeners, i18n.Errorf("the instance needs port %d of this host itself; choose another one", wanted)
+		case loops, p.local == 0 && slices.ContainsFunc(ports, func(o portPair) bool { return o.local == wanted }):
+			wanted = 0
+		}
+		l, err := listen(wanted)
+		if err != nil && p.local == 0 {
+			l, err = listen(0)
+		}
+		if err != nil {
+			return listeners, i18n.Errorf("%w; choose another local port, or leave it out for a free one", err)
+		}
+		listeners = append(listeners, l)
+	}
+	return listeners, nil
+}
+
+// localURL returns the URL of an instance with a local address; "" if it has none. hidden means that its password or
+// its query, which may have one, is left out.
+func localURL(exported, address string, showPassword bool) (local string, hidden bool) {
+	u, err := url.Parse(exported)
+	if err != nil || u.Host == "" {
+		return "", false
+	}
+	u.Host = address
+	whole := u.String()
+	if showPassword {
+		return whole, false
+	}
+	if u.RawQuery = ""; u.User != nil {
+		u.User = url.User(u.User.Username())
+	}
+	return u.String(), u.String() != whole
+}

@@ -1,0 +1,145 @@
+package operate
+
+import (
+	"context"
+	"io"
+	"net"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/execwire"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+const (
+	// maxOpening limits the sessions that begin at once, because sshd drops logins above 10 (MaxStartups).
+	maxOpening = 6
+	// restartTime is how long a connection waits for a port that is closed.
+	restartTime = 20 * time.Second
+)
+
+// forwarder relays connections to the instance that a name stands for, each through its own session. It stays with one
+// copy as long as that exists, because a debugger must reach the same process again.
+type forwarder struct {
+	name        string
+	anyInstance bool // the ports are known, so a machine with several instances will do
+	status      func(context.Context) (api.Status, error)
+	open        func(context.Context, execwire.Request) (*execwire.Session, error)
+	report      func(i18n.Text)
+	opening     chan struct{}
+
+	mu      sync.Mutex
+	path    string
+	failing bool // a failure was reported, and no connection has worked since
+}
+
+// describe chooses the instance, and returns how it is reached.
+func (f *forwarder) describe(ctx context.Context) (path string, info execwire.Info, err error) {
+	if err := f.choose(ctx); err != nil {
+		return "", info, err
+	}
+	session, err := f.open(ctx, execwire.Request{Mode: execwire.Describe, Path: f.path})
+	if err != nil {
+		return "", info, err
+	}
+	session.Close()
+	return f.path, session.Info, nil
+}
+
+// choose sets the path, unless its instance is still there.
+func (f *forwarder) choose(ctx context.Context) error {
+	st, err := f.status(ctx)
+	if err != nil {
+		return err
+	}
+	found, err := instancesNamed(st, f.name)
+	if err != nil {
+		return err
+	}
+	if err := checkCopies(st, f.name, found); err != nil {
+		machine := machineOf(st, found[0])
+		elsewhere := func(i api.Instance) bool { return machineOf(st, i).Path != machine.Path }
+		if !f.anyInstance || slices.ContainsFunc(found, elsewhere) {
+			return err
+		}
+		found = []api.Instance{machine}
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	stays := func(i api.Instance) bool {
+		return i.Path == f.path && i.Unreachable == nil && i.State != lifecycle.NotDeployed
+	}
+	next := prefer(found, stays)[0].Path
+	if f.path != "" && next != f.path {
+		f.report(i18n.Textf("new connections go to %s", next))
+	}
+	f.path = next
+	return nil
+}
+
+// serve relays the connections of a listener, until ctx ends or the listener fails.
+func (f *forwarder) serve(ctx context.Context, l net.Listener, port uint16) error {
+	var all sync.WaitGroup
+	defer all.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	context.AfterFunc(ctx, func() { _ = l.Close() })
+	for {
+		conn, err := l.Accept()
+		if err != nil {
+			return err
+		}
+		all.Go(func() {
+			defer conn.Close()
+			defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+			session, err := f.connect(ctx, port)
+			if err == nil {
+				_, err = session.Run(conn, conn, io.Discard)
+			}
+			if tcp, is := conn.(*net.TCPConn); is && err != nil {
+				_ = tcp.SetLinger(0) // a reset, so that the client does not take half of an answer for the whole
+			}
+		})
+	}
+}
+
+// connect opens a session to a port. It waits for a restart or a replacement.
+func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session, error) {
+	deadline := time.Now().Add(restartTime)
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		session, err := f.try(ctx, port)
+		if err == nil || time.Now().After(deadline) {
+			return session, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(pause):
+		}
+		_ = f.choose(ctx) // during a replacement, the name may stand for nothing
+	}
+}
+
+func (f *forwarder) try(ctx context.Context, port uint16) (*execwire.Session, error) {
+	f.opening <- struct{}{}
+	defer func() { <-f.opening }()
+	f.mu.Lock()
+	q := execwire.Request{Mode: execwire.Connect, Path: f.path, Args: []string{strconv.Itoa(int(port))}}
+	f.mu.Unlock()
+	session, err := f.open(ctx, q)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	switch {
+	case ctx.Err() != nil:
+	case err != nil && !f.failing:
+		f.report(i18n.Textf("%s; connections wait up to %v", err, restartTime))
+	case err == nil && f.failing:
+		f.report(i18n.Textf("%s accepts connections again", q.Path))
+	}
+	f.failing = err != nil
+	return session, err
+}

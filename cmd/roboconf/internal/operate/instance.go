@@ -1,0 +1,125 @@
+package operate
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/near"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+)
+
+// copyNumber matches what count and replicate add to the names in a path.
+var copyNumber = regexp.MustCompile(`[-_ ]?\d+(/|$)`)
+
+func withoutNumbers(path string) string { return copyNumber.ReplaceAllString(path, "$1") }
+
+// instancesNamed returns the instances that a name stands for, the best first. The name is a path, the end of paths
+// with or without the numbers of copies, or a component. A machine stands for the innermost instances on it.
+func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
+	name = strings.TrimSuffix(name, "/")
+	exact := func(i api.Instance) bool { return i.Path == name || strings.HasSuffix(i.Path, "/"+name) }
+	numbered := func(i api.Instance) bool { return name != "" && strings.HasSuffix(withoutNumbers(i.Path), "/"+name) }
+	for _, matches := range []func(api.Instance) bool{
+		func(i api.Instance) bool { return exact(i) && !isNested(st, i) },
+		func(i api.Instance) bool { return numbered(i) && !isNested(st, i) },
+		exact, numbered, // a binding comes after the program whose name it has
+		func(i api.Instance) bool { return strings.EqualFold(i.Component, name) },
+	} {
+		named := filter(st.Instances, matches)
+		var found []api.Instance
+		for _, i := range prefer(named, func(i api.Instance) bool { return !i.Machine }) {
+			found = append(found, innermost(st, i)...)
+		}
+		if len(found) > 0 {
+			slices.SortStableFunc(found, func(a, b api.Instance) int { return unfitness(st, a) - unfitness(st, b) })
+			return found, nil
+		}
+	}
+	var known []string
+	for _, i := range st.Instances {
+		known = append(known, path.Base(i.Path), i.Path)
+	}
+	slices.Sort(known)
+	advice := i18n.Text("roboconf status lists them")
+	if similar := near.Names(name, slices.Compact(known)); len(similar) > 0 {
+		advice = i18n.Textf("did you mean %s?", similar[0])
+	}
+	return nil, i18n.Errorf("find %s in %s: no such instance; %s", name, st.Name, advice)
+}
+
+// innermost returns an instance itself, and for a machine its instances without children. Jobs such as a backup count
+// only on a machine that has nothing else.
+func innermost(st api.Status, of api.Instance) []api.Instance {
+	below := filter(st.Instances, func(i api.Instance) bool { return isBelow(i, of) })
+	if !of.Machine || len(below) == 0 {
+		return []api.Instance{of}
+	}
+	below = prefer(below, func(i api.Instance) bool { return !i.Job })
+	return filter(below, func(i api.Instance) bool {
+		return !slices.ContainsFunc(below, func(child api.Instance) bool { return isBelow(child, i) })
+	})
+}
+
+// unfitness orders copies by how likely a session with them works and lasts.
+func unfitness(st api.Status, i api.Instance) int {
+	switch {
+	case i.Unreachable != nil || i.State == lifecycle.NotDeployed:
+		return 3
+	case i.State != lifecycle.DeployedStarted:
+		return 2
+	case isTemporary(st, i) || len(i.Draining) > 0:
+		return 1
+	}
+	return 0
+}
+
+// checkCopies returns an error unless some instances are copies of one program. Two databases of a server are not.
+func checkCopies(st api.Status, name string, found []api.Instance) error {
+	found = prefer(found, func(i api.Instance) bool { return !isTemporary(st, i) })
+	first, copies := found[0], true
+	paths := []string{first.Path}
+	for _, i := range found[1:] {
+		paths = append(paths, i.Path)
+		sameName := path.Base(i.Path) == path.Base(first.Path)
+		numbered := withoutNumbers(i.Path) == withoutNumbers(first.Path)
+		copies = copies && i.Component == first.Component && numbered && (sameName || !isNested(st, i))
+	}
+	if copies {
+		return nil
+	}
+	return i18n.Errorf("%s stands for several instances; name one of: %s", name, strings.Join(paths, ", "))
+}
+
+func isTemporary(st api.Status, i api.Instance) bool { return i.Surge || machineOf(st, i).Surge }
+
+// isNested reports whether the parent of an instance is no machine.
+func isNested(st api.Status, i api.Instance) bool {
+	return !i.Machine && path.Dir(i.Path) != machineOf(st, i).Path
+}
+
+func isBelow(i, parent api.Instance) bool { return strings.HasPrefix(i.Path, parent.Path+"/") }
+
+func machineOf(st api.Status, of api.Instance) (machine api.Instance) {
+	for _, i := range st.Instances {
+		if i.Machine && (i.Path == of.Path || isBelow(of, i)) && len(i.Path) > len(machine.Path) {
+			machine = i
+		}
+	}
+	return machine
+}
+
+func filter(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
+	return slices.DeleteFunc(slices.Clone(list), func(i api.Instance) bool { return !keep(i) })
+}
+
+// prefer is filter, unless that leaves nothing.
+func prefer(list []api.Instance, keep func(api.Instance) bool) []api.Instance {
+	if kept := filter(list, keep); len(kept) > 0 {
+		return kept
+	}
+	return list
+}

@@ -1,0 +1,151 @@
+package execwire
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// Transport runs a command on a machine, until it ends or ctx does.
+type Transport func(ctx context.Context, command []string, in io.Reader, out, errOut io.Writer) error
+
+// Failure is a refusal by the helper.
+type Failure struct {
+	Code int // as in a shell: 127 for a missing program, 126 for one that cannot run; 0 for other failures
+	Err  error
+}
+
+func (f *Failure) Error() string { return f.Err.Error() }
+
+// Words returns the reason for users.
+func (f *Failure) Words() i18n.Text { return i18n.FromError(f.Err) }
+
+// Session is the client's end of a helper that has accepted its request.
+type Session struct {
+	Sender
+	Info   Info // for Describe
+	frames *bufio.Reader
+	closed <-chan struct{}
+	// Close disconnects.
+	Close func()
+}
+
+// Open starts a helper, and waits until its program runs or its port is connected.
+func Open(ctx context.Context, run Transport, q Request) (*Session, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	in, toHelper := io.Pipe()
+	fromHelper, out := io.Pipe()
+	context.AfterFunc(ctx, func() { _, _ = toHelper.Close(), out.CloseWithError(ctx.Err()) })
+	var complaint firstBytes
+	go func() { _ = out.CloseWithError(run(ctx, q.Command(), in, out, &complaint)) }()
+	s := &Session{Sender: Sender{To: toHelper}, frames: bufio.NewReader(fromHelper), closed: ctx.Done(), Close: cancel}
+	noise, err := s.awaitGreeting()
+	if err == io.EOF { // the transport has returned; Docker prints its complaint as output
+		err = i18n.Errorf("no agent answers on its machine; roboconf status shows its state, and roboconf up or push "+
+			"replaces an agent of an earlier release (%s)", strings.TrimSpace(string(noise)+string(complaint)))
+	}
+	if err == nil {
+		err = s.awaitReady()
+	}
+	if err != nil {
+		cancel()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Session) awaitGreeting() (noise firstBytes, err error) {
+	for {
+		line, err := s.frames.ReadSlice('\n')
+		if strings.HasSuffix(string(line), Greeting) {
+			return nil, nil
+		}
+		if _, _ = noise.Write(line); err != nil && err != bufio.ErrBufferFull {
+			return noise, err
+		}
+	}
+}
+
+func (s *Session) awaitReady() error {
+	switch kind, payload, err := s.next(); {
+	case err != nil:
+		return err
+	case kind != Ready:
+		return errLost
+	case len(payload) > 0:
+		return json.Unmarshal(payload, &s.Info)
+	}
+	return nil
+}
+
+var errLost = i18n.Errorf("the connection to the machine was lost")
+
+// next returns a frame, or the failure in it.
+func (s *Session) next() (Kind, []byte, error) {
+	kind, payload, err := ReadFrame(s.frames)
+	switch {
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), err == nil && kind == Exit && len(payload) == 0:
+		err = errLost
+	case err == nil && kind == Exit && len(payload) > 1:
+		err = &Failure{int(payload[0]), i18n.Errorf("%s", i18n.Unpack(string(payload[1:])))}
+	}
+	return kind, payload, err
+}
+
+// Run copies the streams until the session ends, and returns the exit code. A read of in may be pending then. If out
+// is a connection, its writing half is closed at the end of the output.
+func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
+	defer s.Close()
+	unanswered := make(chan struct{}, Window)
+	go s.sendInput(in, unanswered)
+	for {
+		kind, payload, err := s.next()
+		switch {
+		case err != nil:
+		case kind == Exit:
+			return int(payload[0]), nil
+		case kind == Output:
+			_, err = out.Write(payload)
+		case kind == ErrOutput:
+			_, err = errOut.Write(payload)
+		case kind == Consumed && len(unanswered) > 0:
+			<-unanswered
+		case kind == OutputEnd:
+			if half, is := out.(interface{ CloseWrite() error }); is {
+				err = half.CloseWrite()
+			}
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+}
+
+func (s *Session) sendInput(in io.Reader, unanswered chan<- struct{}) {
+	for buffer := make([]byte, maxPayload); ; {
+		select {
+		case unanswered <- struct{}{}:
+		case <-s.closed:
+			return
+		}
+		n, err := in.Read(buffer)
+		if s.Send(Input, buffer[:n]) != nil || err != nil {
+			_ = s.Send(InputEnd, nil) // Run reports a lost connection
+			return
+		}
+	}
+}
+
+// firstBytes keeps the beginning of an output.
+type firstBytes []byte
+
+func (b *firstBytes) Write(p []byte) (int, error) {
+	const kept = 300
+	*b = append(*b, p[:min(len(p), kept-len(*b))]...)
+	return len(p), nil
+}

@@ -1,0 +1,77 @@
+package agentd
+
+import (
+	"context"
+	"os"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/agent"
+	"github.com/roboconf/workbench/runtime/agentd/session"
+	"github.com/roboconf/workbench/runtime/fsm"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/plugin/files"
+	"github.com/roboconf/workbench/runtime/plugin/service"
+)
+
+// viewRequest is an event of this package, which the journal leaves out: send the view of an instance.
+type viewRequest struct {
+	path string
+	view chan agent.View // capacity 1
+}
+
+// serveSessions answers the helpers of roboconf exec and forward, until stop is called.
+func (h *effectHandler) serveSessions() (stop func()) {
+	if h.c.Sessions {
+		stop, err := session.Listen(h.c.Dir, h.execContext)
+		if err == nil {
+			return stop
+		}
+		h.c.Log.Warn("roboconf exec and forward will not work", "error", err)
+	}
+	return func() {}
+}
+
+// execContext returns what an instance gets with the imports that it has now.
+func (h *effectHandler) execContext(ctx context.Context, path string) (none service.ExecContext, err error) {
+	supervisor, runs := h.services.(*service.Supervisor)
+	if !runs {
+		return none, i18n.Errorf("its recipes are only simulated, so it has no program")
+	}
+	if path == h.c.Scope { // only its ports are of use
+		return service.ExecContext{Address: h.c.Address}, nil
+	}
+	q, r := viewRequest{path, make(chan agent.View, 1)}, agent.Run{Op: lifecycle.Start}
+	h.loop.Post(q)
+	select {
+	case r.View = <-q.view:
+	case <-ctx.Done():
+		return none, ctx.Err()
+	}
+	if _, err := os.Stat(files.Dir(h.c.Dir, r.View.Installer, path)); err != nil || r.View.Path == "" {
+		return none, i18n.Errorf("it is not deployed; see roboconf why %s", path)
+	}
+	if err := h.completeSecrets(ctx, r); err != nil {
+		return none, err
+	}
+	return supervisor.ExecContext(h.newCall(r))
+}
+
+// completeSecrets fetches the secrets of imports that no recipe has got yet.
+func (h *effectHandler) completeSecrets(ctx context.Context, r agent.Run) error {
+	if len(h.secrets.kept.missing(secretsOf(h.c.App, r))) == 0 {
+		return nil
+	}
+	result := make(chan error, 1)
+	fetch := func() {
+		out := newOutputSender(0, func(fsm.Event) {})
+		defer out.end()
+		_, err := h.fetchSecrets(ctx, r, out)
+		result <- err
+	}
+	select {
+	case h.betweenRecipes <- fetch:
+		return <-result
+	case <-ctx.Done():
+		return i18n.Errorf("it gets its secrets after the recipe that runs on its machine; try again then")
+	}
+}

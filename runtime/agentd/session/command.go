@@ -1,0 +1,56 @@
+package session
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+	"github.com/roboconf/workbench/runtime/plugin/service"
+)
+
+// commandOf returns the file and the arguments that run the user's command, or else the client or a shell.
+func commandOf(in service.ExecContext, args []string) (file string, _ []string, err error) {
+	if len(args) == 0 || in.Setup != "" {
+		shell, err := shellOf(in)
+		if err != nil {
+			return "", nil, err
+		}
+		// $0 is as in a script of the recipe. Bash reads ~/.bashrc if SSH_CLIENT is set (bash(1), INVOCATION).
+		script := func(text string) []string {
+			words := []string{shell, "-c", text, filepath.Join(in.Recipe, "scripts", "exec")}
+			if filepath.Base(shell) == "bash" {
+				return slices.Insert(words, 1, "--norc")
+			}
+			return words
+		}
+		switch {
+		case len(args) > 0:
+		case in.Client != "":
+			args = script(in.Client)
+		default:
+			args = []string{shell} // no login shell, because /etc/profile replaces PATH
+		}
+		if in.Setup != "" {
+			args = append(script("set -e\n"+in.Setup+"\nexec \"$@\""), args...)
+		}
+	}
+	file, err = program.LookPath(args[0], in.Dir, in.Env)
+	switch {
+	case err != nil && strings.Contains(args[0], " "):
+		err = i18n.Errorf("there is no program %q; for a line of a shell, write: -- sh -c 'LINE'", args[0])
+	case err != nil:
+		err = i18n.Errorf("the program %s is missing, or is not executable", args[0])
+	}
+	return file, args, err
+}
+
+func shellOf(in service.ExecContext) (string, error) {
+	for _, name := range []string{"bash", "sh", "/bin/sh"} {
+		if file, err := program.LookPath(name, in.Dir, in.Env); err == nil {
+			return file, nil
+		}
+	}
+	return "", i18n.Errorf("its image has no shell; name one of its programs after --")
+}

@@ -1,0 +1,16 @@
+//go:build !linux && !darwin
+
+package session
+
+import (
+	"context"
+	"errors"
+
+	"github.com/roboconf/workbench/runtime/plugin/service"
+)
+
+func detach() {}
+
+func (*helper) run(context.Context, service.ExecContext, string, []string) (int, error) {
+	return 0, errors.ErrUnsupported
+}

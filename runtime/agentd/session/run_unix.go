@@ -1,0 +1,142 @@
+//go:build linux || darwin
+
+package session
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/roboconf/workbench/internal/execwire"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/service"
+)
+
+// Exit codes of a shell (POSIX, Shell Command Language, 2.8.2).
+const (
+	cannotRun = 126
+	notFound  = 127
+	signalled = 128
+)
+
+// detach lets this process outlive its output and the Ctrl-C of its parent, because it must end its program.
+func detach() {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	_ = syscall.Setpgid(0, 0) // the leader of a session has its group already
+}
+
+// run runs a command with what an instance gets; in a terminal unless size is "".
+func (h *helper) run(ctx context.Context, in service.ExecContext, size string, args []string) (int, error) {
+	file, args, err := commandOf(in, args)
+	if err != nil {
+		return notFound, err
+	}
+	cmd := &exec.Cmd{Path: file, Args: args, Dir: in.Dir, Env: append([]string{}, in.Env...)}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: size != ""}
+	ours, theirs, err := openStreams(size)
+	defer closeAll(ours)
+	defer closeAll(theirs)
+	if err != nil {
+		return 0, err
+	}
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs[0], theirs[1], theirs[2]
+	if size != "" {
+		cmd.Env = append(cmd.Env, "TERM=xterm-256color")
+	}
+	if a := in.Account; a != nil && os.Getuid() == 0 {
+		cmd.SysProcAttr.Credential = &syscall.Credential{Uid: a.UID, Gid: a.GID, Groups: a.Groups}
+		for _, f := range theirs {
+			_ = f.Chown(int(a.UID), -1) // only needed to open /dev/stdout
+		}
+	}
+	if err := cmd.Start(); err != nil {
+		return cannotRun, i18n.Errorf("run %s: %w", file, errors.Unwrap(err))
+	}
+	closeAll(theirs)
+	_ = h.Send(execwire.Ready, nil) // without a client, ctx ends
+	go func() {
+		if h.copyInput(ctx, ours[0]) == nil && size == "" {
+			_ = ours[0].Close()
+		}
+	}()
+	var copying sync.WaitGroup
+	defer copying.Wait()
+	for kind, from := range map[execwire.Kind]*os.File{execwire.Output: ours[1], execwire.ErrOutput: ours[2]} {
+		if from != nil {
+			copying.Go(func() { drain(h.Stream(kind), from) })
+			defer func() { _ = from.SetReadDeadline(time.Now()) }()
+		}
+	}
+	return h.await(ctx, cmd, ours[0]), nil
+}
+
+// await passes on what the client asks for, until the program has ended. It returns the exit code.
+func (h *helper) await(ctx context.Context, cmd *exec.Cmd, terminal *os.File) int {
+	ended := make(chan struct{})
+	go func() { _ = cmd.Wait(); close(ended) }()                             // its state has the result
+	send := func(s syscall.Signal) { _ = syscall.Kill(-cmd.Process.Pid, s) } // it may have ended
+	var late <-chan time.Time
+	for gone := ctx.Done(); ; {
+		select {
+		case size := <-h.sizes:
+			resize(terminal, size)
+		case <-h.interrupts:
+			send(syscall.SIGINT)
+		case <-gone:
+			gone, late = nil, time.After(hangUpTime)
+			send(syscall.SIGHUP)
+		case <-late:
+			send(syscall.SIGKILL)
+		case <-ended:
+			if status := cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signaled() {
+				return signalled + int(status.Signal())
+			}
+			return cmd.ProcessState.ExitCode()
+		}
+	}
+}
+
+// openStreams returns both ends of the input, the output and the error output of a program.
+func openStreams(size string) (ours, theirs [3]*os.File, err error) {
+	if size != "" {
+		master, terminal, err := process.OpenTerminal()
+		resize(master, size)
+		return [3]*os.File{master, master}, [3]*os.File{terminal, terminal, terminal}, err
+	}
+	for k := 0; k < len(ours) && err == nil; k++ {
+		ours[k], theirs[k], err = os.Pipe()
+	}
+	ours[0], theirs[0] = theirs[0], ours[0]
+	return ours, theirs, err
+}
+
+func closeAll(files [3]*os.File) {
+	for _, f := range files {
+		_ = f.Close() // it may be nil or closed
+	}
+}
+
+func resize(terminal *os.File, size string) {
+	var width, height uint16
+	if _, err := fmt.Sscan(size, &width, &height); err == nil {
+		_ = process.ResizeTerminal(terminal, width, height) // a wrong size is not worth an error
+	}
+}
+
+// drain copies an output until its deadline, then what it still holds. Children of the program may keep it open.
+func drain(to io.Writer, from *os.File) {
+	if _, err := io.Copy(to, from); errors.Is(err, os.ErrDeadlineExceeded) {
+		const largestPipe = 1 << 20
+		_ = from.SetReadDeadline(time.Now().Add(time.Second))
+		rest, _ := io.ReadAll(io.LimitReader(from, largestPipe)) // the end of a terminal is an error
+		_, _ = to.Write(rest)
+	}
+}

@@ -1,0 +1,126 @@
+// Package session serves roboconf exec or forward on a machine.
+//
+// A helper process asks the agent what an instance gets, so that no secret is on a command line or leaves the machine
+// unasked. Then it needs the agent no more. Package execwire has its protocol with the client.
+package session
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/roboconf/workbench/internal/execwire"
+	"github.com/roboconf/workbench/internal/i18n"
+)
+
+// hangUpTime is how long a program may go on after its client is gone.
+const hangUpTime = 5 * time.Second
+
+// Main runs this process as a helper. It must have been started through execwire.Link.
+func Main(ctx context.Context, q execwire.Request) {
+	detach()
+	Serve(ctx, filepath.Dir(os.Args[0]), q, os.Stdin, os.Stdout)
+}
+
+// helper is the end of a session on the machine.
+type helper struct {
+	execwire.Sender
+	input      chan []byte // is closed at the end of the input
+	sizes      chan string // has the last one
+	interrupts chan struct{}
+}
+
+// Serve answers a request, with the socket of the agent in dir.
+func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, out io.Writer) {
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	h := &helper{
+		Sender: execwire.Sender{To: out}, input: make(chan []byte, execwire.Window),
+		sizes: make(chan string, 1), interrupts: make(chan struct{}, 1),
+	}
+	go func() { h.receive(in); disconnect() }()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		_, _ = io.WriteString(out, execwire.Greeting) // receive notices a client that is gone
+		code, err := h.serve(ctx, dir, q)
+		_ = h.Send(execwire.Exit, append([]byte{byte(code)}, i18n.FromError(err).Pack()...))
+	}()
+	select {
+	case <-done:
+	case <-ctx.Done():
+	}
+	select {
+	case <-done:
+	case <-time.After(2 * hangUpTime): // nothing reads the output
+	}
+}
+
+func (h *helper) serve(ctx context.Context, dir string, q execwire.Request) (code int, err error) {
+	instance, err := ask(dir, q.Path)
+	switch {
+	case err != nil:
+		return 0, err
+	case q.Mode == execwire.Describe:
+		info, err := json.Marshal(execwire.Info{Port: instance.Port, URL: instance.URL, Network: execwire.Network()})
+		return 0, errors.Join(err, h.Send(execwire.Ready, info))
+	case q.Mode == execwire.Connect && len(q.Args) == 1:
+		return 0, h.connect(ctx, instance, q.Args[0])
+	case q.Mode == execwire.Terminal && len(q.Args) > 0:
+		return h.run(ctx, instance, q.Args[0], q.Args[1:])
+	case q.Mode == execwire.Pipes:
+		return h.run(ctx, instance, "", q.Args)
+	}
+	return 0, errors.ErrUnsupported
+}
+
+// receive reads the frames of the client until it is gone.
+func (h *helper) receive(in io.Reader) {
+	for open := true; ; {
+		switch kind, payload, err := execwire.ReadFrame(in); {
+		case err != nil:
+			return
+		case kind == execwire.Input && open:
+			h.input <- payload
+		case kind == execwire.InputEnd && open:
+			open = false
+			close(h.input)
+		case kind == execwire.Resize:
+			replace(h.sizes, string(payload))
+		case kind == execwire.Interrupt:
+			replace(h.interrupts, struct{}{})
+		}
+	}
+}
+
+// replace puts a value into a channel with one place and one sender.
+func replace[T any](latest chan T, value T) {
+	select {
+	case <-latest:
+	default:
+	}
+	latest <- value
+}
+
+// copyInput writes the input until its end. After a disconnection it returns an error, because the program must not
+// take half of its input for the whole.
+func (h *helper) copyInput(ctx context.Context, to io.Writer) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case part, more := <-h.input:
+			if !more {
+				return nil
+			}
+			if _, err := to.Write(part); err != nil {
+				return err
+			}
+			_ = h.Send(execwire.Consumed, nil) // receive notices a client that is gone
+		}
+	}
+}

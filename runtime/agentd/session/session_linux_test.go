@@ -1,0 +1,101 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/roboconf/workbench/internal/execwire"
+	"github.com/roboconf/workbench/runtime/plugin/service"
+)
+
+// open begins a session with an instance whose agent has a deep folder. The test waits for the end of its helper.
+func open(t *testing.T, in service.ExecContext, mode execwire.Mode, args ...string) (*execwire.Session, error) {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), strings.Repeat("deep", 30))
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	in.Dir, in.Env = "/usr", []string{"PATH=/usr/bin:/bin", "KEY=\xff"}
+	stop, err := Listen(dir, func(context.Context, string) (service.ExecContext, error) { return in, nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan struct{})
+	t.Cleanup(func() { <-ended; stop() })
+	return execwire.Open(t.Context(), func(_ context.Context, command []string, in io.Reader, out, _ io.Writer) error {
+		defer close(ended)
+		q, _ := execwire.ParseRequest(command[1:])
+		Serve(context.Background(), filepath.Dir(filepath.Join(dir, execwire.Link)), q, in, out)
+		return nil
+	}, execwire.Request{Mode: mode, Path: "/vm/web", Args: args})
+}
+
+func expect(t *testing.T, s *execwire.Session, input, output string, code int) {
+	t.Helper()
+	var out strings.Builder
+	got, err := s.Run(strings.NewReader(input), &out, io.Discard)
+	if got != code || err != nil || out.String() != output {
+		t.Errorf("exit code %d, %v, output %.80q; want %d, %.80q", got, err, out.String(), code, output)
+	}
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+var (
+	plain service.ExecContext
+	large = strings.Repeat("\xff\x00\n", 1<<20) // more than the window
+)
+
+func TestCommands(t *testing.T) {
+	expect(t, must(open(t, plain, execwire.Pipes, "cat")), large, large, 0)
+	expect(t, must(open(t, plain, execwire.Pipes)), "echo $PWD $KEY; echo no >&2; exit 3", "/usr \xff\n", 3)
+	expect(t, must(open(t, plain, execwire.Terminal, execwire.Size(90, 30), "stty", "size")), "", "30 90\r\n", 0)
+	database := service.ExecContext{Setup: "export A=b", Client: "echo client $A"}
+	expect(t, must(open(t, database, execwire.Pipes)), "", "client b\n", 0)
+	expect(t, must(open(t, database, execwire.Pipes, "printenv", "A")), "", "b\n", 0)
+	expect(t, must(open(t, service.ExecContext{Setup: "false"}, execwire.Pipes, "pwd")), "", "", 1)
+	_, err := open(t, plain, execwire.Pipes, "ls -l")
+	if failure, is := errors.AsType[*execwire.Failure](err); !is || failure.Code != 127 {
+		t.Errorf("a missing program: %v", err)
+	}
+}
+
+func TestInterruptPassesUnreadInput(t *testing.T) {
+	s := must(open(t, plain, execwire.Pipes, "sleep", "1000"))
+	for range execwire.Window {
+		_ = s.Send(execwire.Input, []byte(large[:32<<10]))
+	}
+	_ = s.Send(execwire.Interrupt, nil)
+	expect(t, s, "", "", 130)
+}
+
+func TestDisconnectionIsNotTheEndOfTheInput(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "committed")
+	t.Run("session", func(t *testing.T) { must(open(t, plain, execwire.Pipes, "sh", "-c", `cat; : >"$0"`, file)).Close() })
+	if _, err := os.Stat(file); err == nil {
+		t.Error("the program went on")
+	}
+}
+
+func TestConnectionIsClosedByHalves(t *testing.T) {
+	l := must(net.Listen("tcp", "127.0.0.1:0"))
+	defer l.Close()
+	go func() {
+		conn := must(l.Accept())
+		defer conn.Close()
+		must(conn.Write(must(io.ReadAll(conn))))
+	}()
+	in := service.ExecContext{Port: uint16(l.Addr().(*net.TCPAddr).Port)}
+	expect(t, must(open(t, in, execwire.Connect, "0")), large, large, 0)
+}

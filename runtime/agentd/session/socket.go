@@ -1,0 +1,115 @@
+package session
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/execwire"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/plugin/service"
+)
+
+const (
+	socketName    = "socket"
+	answerTimeout = 30 * time.Second
+)
+
+// Lookup returns what the programs of an instance get.
+type Lookup func(ctx context.Context, path string) (service.ExecContext, error)
+
+// answer is what an agent tells a helper. JSON keeps only bytes as they are.
+type answer struct {
+	Instance service.ExecContext
+	Env      [][]byte
+	Problem  []byte
+}
+
+// Listen opens the socket at which helpers ask the agent with a folder, and links to this program. Only the account of
+// the agent can reach them. stop removes both.
+func Listen(agentDir string, lookup Lookup) (stop func(), err error) {
+	link := filepath.Join(agentDir, execwire.Link)
+	dir := filepath.Dir(link)
+	self, err := os.Executable()
+	if err := errors.Join(err, os.RemoveAll(dir), os.Mkdir(dir, 0o700), os.Symlink(self, link)); err != nil {
+		return nil, err
+	}
+	listener, err := atSocket(dir, net.Listen)
+	if err != nil {
+		return nil, err
+	}
+	listener.(*net.UnixListener).SetUnlinkOnClose(false) // its path may have been a temporary one
+	ctx, cancel := context.WithCancel(context.Background())
+	var all sync.WaitGroup
+	all.Go(func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			accepted := conn
+			all.Go(func() { reply(ctx, accepted, lookup) })
+		}
+	})
+	return func() {
+		cancel()
+		_, _ = listener.Close(), os.RemoveAll(dir) // the next agent removes what is left
+		all.Wait()
+	}, nil
+}
+
+func reply(ctx context.Context, conn net.Conn, lookup Lookup) {
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	var path string
+	if json.NewDecoder(io.LimitReader(conn, 64<<10)).Decode(&path) != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout/2)
+	defer cancel()
+	instance, err := lookup(ctx, path)
+	a := answer{Instance: instance, Problem: []byte(i18n.FromError(err).Pack())}
+	for _, v := range instance.Env {
+		a.Env = append(a.Env, []byte(v))
+	}
+	_ = json.NewEncoder(conn).Encode(a) // the helper may be gone
+}
+
+// ask asks the agent whose socket is in a folder about an instance.
+func ask(dir, path string) (service.ExecContext, error) {
+	var a answer
+	conn, err := atSocket(dir, net.Dial)
+	if err == nil {
+		defer conn.Close()
+		_ = conn.SetDeadline(time.Now().Add(answerTimeout)) // every socket has deadlines
+		err = errors.Join(json.NewEncoder(conn).Encode(path), json.NewDecoder(conn).Decode(&a))
+	}
+	if err != nil {
+		return a.Instance, i18n.Errorf("ask the agent of its machine: %w", err)
+	}
+	if len(a.Problem) > 0 {
+		return a.Instance, i18n.Errorf("%s", i18n.Unpack(string(a.Problem)))
+	}
+	for _, v := range a.Env {
+		a.Instance.Env = append(a.Instance.Env, string(v))
+	}
+	return a.Instance, nil
+}
+
+// atSocket listens or dials. It reaches a deep folder by a link, because an address has 104 bytes on macOS (unix(4)).
+func atSocket[T any](dir string, open func(network, address string) (T, error)) (opened T, err error) {
+	if len(dir)+len(socketName) > 100 {
+		short, err := os.MkdirTemp("/tmp", "roboconf-") // TMPDIR may be deep too
+		if err != nil {
+			return opened, err
+		}
+		defer os.RemoveAll(short)
+		if err := os.Symlink(dir, filepath.Join(short, "to")); err != nil {
+			return opened, err
+		}
+		dir = filepath.Join(short, "to")
+	}
+	return open("unix", filepath.Join(dir, socketName))
+}

@@ -1,0 +1,68 @@
+package service
+
+import (
+	"errors"
+	"os"
+	"slices"
+
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/plugin"
+	"github.com/roboconf/workbench/runtime/plugin/environ"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
+	"github.com/roboconf/workbench/runtime/plugin/settings"
+)
+
+// ExecContext is what a command of roboconf exec gets from an instance, and where roboconf forward reaches it.
+type ExecContext struct {
+	Dir           string
+	Env           []string         `json:"-"` // it need not be UTF-8
+	Account       *program.Account // nil for that of the agent
+	Recipe        string           // the folder of the recipe
+	Setup, Client string           // its keys exec.setup and exec.client
+
+	Address string // of the machine
+	Port    uint16 // 0 if none is known
+	URL     string
+}
+
+// ExecContext returns what the service of an instance would get if it started now. The instance needs no service.
+func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
+	want, err := s.command(c)
+	if err != nil {
+		return ExecContext{}, err
+	}
+	in := ExecContext{
+		Dir: want.Dir, Env: want.Env, Recipe: c.Dir, Address: s.o.Address, Port: exportedPort(&c.View),
+		Setup: settings.Value(c.Dir, "exec.setup"), Client: settings.Value(c.Dir, "exec.client"),
+	}
+	for _, e := range environ.Locals(c.View.Component, c.View.Exports) {
+		if _, local := model.SplitName(e.Name); local == "url" {
+			in.URL = e.Value.Text
+		}
+	}
+	if want.image != nil {
+		err = want.image.complete(&in)
+		return in, err
+	}
+	uid, gid, err := process.Owner(want.RunAs)
+	if uid >= 0 {
+		known, _ := program.LookUp(os.DirFS("/"), want.RunAs) // an account of a directory service gets only its own group
+		in.Account = &program.Account{UID: uint32(uid), GID: uint32(gid), Groups: known.Groups}
+	}
+	return in, err
+}
+
+// complete adds the account and the port of an image. It creates what is missing before the first start.
+func (i *image) complete(in *ExecContext) error {
+	in.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
+	switch {
+	case in.Port != 0:
+	case i.Web != nil:
+		in.Port = i.Web.Port
+	case len(i.Ports) > 0:
+		in.Port = i.Ports[0]
+	}
+	i.Files = slices.DeleteFunc(i.Files, func(f program.File) bool { _, err := os.Stat(f.Path); return err == nil })
+	return errors.Join(os.MkdirAll(in.Dir, 0o755), i.writeFiles())
+}
