@@ -111,6 +111,12 @@ func (l *lab) Follow(ctx context.Context, changed func()) {
 	}
 }
 
+func (l *lab) Settle(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // another instance may be slow
+	defer cancel()
+	_ = l.c.AwaitStarted(ctx) // its events say what has failed
+}
+
 // Open needs a call of Machines before.
 func (l *lab) Open(ctx context.Context, container string) (saves.Container, error) {
 	conn, err := l.engine.OpenPatch(ctx, container)

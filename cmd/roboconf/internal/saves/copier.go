@@ -240,6 +240,7 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 		t.err = cmp.Or(t.err, err)
 	})
 	balancers(Container.Release)
+	revived := slices.ContainsFunc(tasks, func(t *task) bool { return t.outcome.Revived })
 	settling, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() { // the check of a program may wait at a breakpoint
@@ -258,4 +259,7 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 			t.outcome, t.err = patch.Outcome{State: patch.Unready, Cause: "did not answer before the next save"}, nil
 		}
 	})
+	if revived && !slices.ContainsFunc(tasks, func(t *task) bool { return t.outcome.Failed() }) {
+		c.lab.Settle(settling)
+	}
 }

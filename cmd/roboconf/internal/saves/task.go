@@ -114,6 +114,8 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 	return commands
 }
 
+const shownLines = 10
+
 // report adds what happened to the instance.
 func (t *task) report(s *present.Save) {
 	problem := func(format i18n.Text, args ...any) {
@@ -132,7 +134,7 @@ func (t *task) report(s *present.Save) {
 		problem("%s did not get it: %s", t.Path, t.err)
 	case t.outcome.Failed():
 		if problem("%s: %s", t.Component, t.outcome.Cause); s.Output == nil {
-			s.Output = t.outcome.Lines
+			s.Output = t.outcome.Lines[max(0, len(t.outcome.Lines)-shownLines):]
 		}
 	case t.Job && t.outcome.State != patch.Idle:
 		s.Add(present.Ran, t.Path)

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
@@ -90,7 +91,8 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 				changed = append(changed, name)
 			}
 		default:
-			scanned = scanned || known || wasFolder || err == nil && (name == "." || t.admits(name, info.IsDir()))
+			isNew := err == nil && (name == "." || t.admits(name, info.IsDir()) && (info.IsDir() || !draft.MatchString(name)))
+			scanned = scanned || known || wasFolder || isNew
 		}
 	}
 	if scanned || len(changed) > 1 { // git may also have added a tracked file that it ignores
@@ -110,6 +112,9 @@ func (t *tree) stat(file string) (fs.FileInfo, error) {
 
 func isFile(mode fs.FileMode) bool { return mode.IsRegular() || mode&fs.ModeSymlink != 0 }
 
+// draft matches the files that sed, GNOME's editors and others write before they replace the saved one.
+var draft = regexp.MustCompile(`(^|/)(sed\w{6}|4913|\.goutputstream-\w+)$|\.tmp([.\d]\w*\d\w*)*$|___jb_\w+___$`)
+
 // scan reads the whole source, and returns the files that differ from before.
 func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 	list, folders, err := t.list(ctx)
@@ -123,6 +128,9 @@ func (t *tree) scan(ctx context.Context) (changed []string, err error) {
 	}
 	for _, f := range list {
 		s, differs := before[f.Name], false
+		if before != nil && s == (stamp{}) && !f.Tracked && draft.MatchString(f.Name) {
+			continue
+		}
 		if before == nil {
 			s = stampOf(f.Info)
 		} else if !s.describes(f.Info) {
