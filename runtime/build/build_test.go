@@ -147,8 +147,17 @@ func TestBuildsAreSharedAndOrdered(t *testing.T) {
 	same(t, "pulls", e.pulls, []string{"db"})
 	same(t, "components", len(lock.Components), 4)
 	same(t, "image of cron", lock.Components["cron"].Properties[model.DockerImage], "roboconf/shop.web:lab-e3b0c44298fc")
-	same(t, "tags", e.tags[1:],
-		[]string{"roboconf/shop.web:lab-e3b0c44298fc", "shop", "roboconf/shop.worker:lab-e3b0c44298fc"})
+	own := strings.TrimPrefix(e.tags[3], "roboconf/shop.web")
+	same(t, "tags", e.tags[2:], []string{
+		"roboconf/shop.web:lab-e3b0c44298fc", "roboconf/shop.web" + own, "shop",
+		"roboconf/shop.worker:lab-e3b0c44298fc", "roboconf/shop.worker" + own,
+	})
+	prefixes := map[string]bool{}
+	for _, q := range []Request{{Source: "/a", Cache: "/ann"}, {Source: "/b", Cache: "/ann"}, {Source: "/a", Cache: "/bob"}} {
+		q.Template = f.Template
+		prefixes[(&component{project: &project{Request: q}}).ownPrefix()] = true
+	}
+	same(t, "prefixes of folders and users", len(prefixes), 3)
 	same(t, "may have images", MayHaveImages(f.Source), true)
 }
 

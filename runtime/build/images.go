@@ -199,8 +199,17 @@ func (c *component) tagPrefix() string {
 	return "roboconf/" + slug(c.Template.Name) + "." + slug(c.name) + ":" + slug(cmp.Or(c.Environment, "lab")) + "-"
 }
 
-func (c *component) tagFor(id string) string {
-	return fmt.Sprintf("%s%.12s", c.tagPrefix(), strings.TrimPrefix(id, "sha256:"))
+// ownPrefix is tagPrefix for this folder and user alone. Such a second tag keeps an image while the builds of a project
+// with the same name remove the first one. Locks have the first one, because it is the same for all who push.
+func (c *component) ownPrefix() string {
+	sum := sha256.Sum256([]byte(c.Cache + "\x00" + c.Source))
+	return fmt.Sprintf("%s%x-", c.tagPrefix(), sum[:3])
+}
+
+func (c *component) tagFor(id string) string { return withID(c.tagPrefix(), id) }
+
+func withID(prefix, id string) string {
+	return fmt.Sprintf("%s%.12s", prefix, strings.TrimPrefix(id, "sha256:"))
 }
 
 // groups returns the components, with those together whose builds are equal and wait for the same ones.
@@ -280,7 +289,7 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	j.progress = func(text i18n.Text) { p.Progress(i18n.Textf("%s%s: %s", indent, first.name, text)) }
 	j.tags = func(id string) (tags []string) {
 		for _, c := range group {
-			if tags = append(tags, c.tagFor(id)); c.image != "" {
+			if tags = append(tags, c.tagFor(id), withID(c.ownPrefix(), id)); c.image != "" {
 				tags = append(tags, c.image)
 			}
 		}
@@ -301,7 +310,8 @@ func (p *project) buildImage(ctx context.Context, e Engine, group []*component) 
 	}
 	for _, c := range group {
 		c.tag, c.config, c.built, c.buildNotes = c.tagFor(id), config, true, j.notes
-		if err := e.KeepTags(ctx, c.tagPrefix(), KeptImages); err != nil && ctx.Err() == nil {
+		err := cmp.Or(e.KeepTags(ctx, c.tagPrefix(), KeptImages), e.KeepTags(ctx, c.ownPrefix(), KeptImages))
+		if err != nil && ctx.Err() == nil {
 			p.Progress(i18n.FromError(err)) // the next build tries again
 		}
 	}

@@ -87,7 +87,7 @@ func TestTheBuilderRunsOnlyAfterAChange(t *testing.T) {
 		f.engine.builds, f.engine.tags = nil, nil
 		c.change()
 		f.lock()
-		same(t, "builds and tags after "+c.what, []int{len(f.engine.builds), len(f.engine.tags)}, []int{c.builds, 1})
+		same(t, "builds and tags after "+c.what, []int{len(f.engine.builds), len(f.engine.tags)}, []int{c.builds, 2})
 	}
 }
 
