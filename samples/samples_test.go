@@ -157,7 +157,7 @@ func TestLampNeedsLittleShell(t *testing.T) {
 
 // Samples run side by side: each publishes ports of this host that no other one takes.
 func TestSamplesShareNoPort(t *testing.T) {
-	published := regexp.MustCompile(`machine\.ports *[:=] *([1-9]\d*):`)
+	published := regexp.MustCompile(`machine\.ports *[:=] *([1-9]\d*)[-:]`)
 	taken := map[string]string{}
 	each(t, func(t *testing.T, s Sample) {
 		for name, text := range texts(t, s) {

@@ -25,6 +25,7 @@ const (
 	formField     = "form"
 	countField    = "count"
 	balancerField = "balancer"
+	portField     = "port"
 	packagesField = "packages"
 	forField      = "for"
 	onField       = "on"
@@ -113,7 +114,8 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 			ID: balancerField, Label: "Balancer", Hint: "by default that of the application, else the first choice",
 			Choices: []overlay.Choice{{Value: "haproxy"}, {Value: "nginx"}, {Value: edit.NoBalancer}},
 		},
-		overlay.Field{ID: packagesField, Label: "Debian packages", Hint: "besides its language, such as python3-django"})
+		overlay.Field{ID: packagesField, Label: "Debian packages", Hint: "besides its language, such as python3-django"},
+		overlay.Field{ID: portField, Label: "Port", Hint: "on this host; by default the first free one from 8080"})
 	return f
 }
 
@@ -122,6 +124,7 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 		Name: strings.TrimSpace(answers[nameField]), Source: answers[sourceField],
 		Form:     edit.Form(strings.TrimSpace(answers[formField])),
 		Balancer: strings.TrimSpace(answers[balancerField]), Packages: listed(answers[packagesField]),
+		Port: strings.TrimSpace(answers[portField]),
 	}
 	if a.Source == "" {
 		return nil, nil, missingAnswer{sourceField, "Type the path of the folder of your program."}
@@ -144,7 +147,7 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 	args := slices.Concat([]string{edit.AppPackage}, strings.Fields(a.Name), flagWith(sourceField, a.Source),
 		flagWith(formField, string(a.Form)), flagWith("needs", needs...),
 		flagWith(countField, strings.TrimSpace(answers[countField])),
-		flagWith(balancerField, a.Balancer), flagWith(packagesField, a.Packages...))
+		flagWith(balancerField, a.Balancer), flagWith(packagesField, a.Packages...), flagWith(portField, a.Port))
 	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, a) }, args, nil
 }
 

@@ -62,7 +62,7 @@ func TestInitIsOfferedInAProjectWithoutAModel(t *testing.T) {
 	sitAtProject(t, diag.French).See("Créer le modèle de ce projet")
 
 	p := sitAtProject(t, diag.English)
-	p.See("Create the model of this project in roboconf/?", "3000:3000")
+	p.See("Create the model of this project in roboconf/?", "3000-3099:3000")
 	p.Keys("n")
 	if len(p.files()) != 1 {
 		t.Errorf("no means no file: %v", p.files())

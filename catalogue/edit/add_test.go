@@ -192,3 +192,15 @@ func FuzzParseProcfile(f *testing.F) {
 		}
 	})
 }
+
+func TestPortOfTheBalancer(t *testing.T) {
+	p := newProject(t)
+	p.write("src/Procfile", "web: x\n")
+	for _, c := range [][2]string{{"", "8080-8179"}, {"9000", "9000"}, {"", "9000"}, {"9000-9005", "9000-9005"}} {
+		p.change(p.addApp(App{Port: c[0]}))
+		p.has(instancesFile, "ports: "+c[1]+":80;")
+	}
+	for _, port := range []string{"http", "70000", "9-1", "80:80"} {
+		p.refuses(p.addApp(App{Port: port}), "is no port")
+	}
+}

@@ -50,6 +50,8 @@ type App struct {
 	Cron map[string]string
 	// Balancer is the package in front of the web processes; "" for one that the application has, else haproxy.
 	Balancer string
+	// Port is the port of the host for the balancer, or a range; "" for the one that it has, or the usual range.
+	Port string
 	// On is the path of a machine for all processes; "" for new ones.
 	On string
 }
@@ -89,6 +91,9 @@ func (d *Draft) AddApp(ctx context.Context, a App) error {
 	}
 	if err == nil && (slices.Contains(added, web) || a.Balancer != "") {
 		err = d.addBalancer(ctx, a.Balancer)
+	}
+	if err == nil && a.Port != "" {
+		err = d.setPort(a.Port)
 	}
 	if err == nil && slices.Contains(added, release) {
 		err = d.instantiateRelease(p)

@@ -3,9 +3,9 @@ package edit
 import (
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
@@ -118,7 +118,8 @@ func (d *Draft) freeName(parent, wish string) string {
 	})
 }
 
-// freePorts returns a list of published ports in which those of the host are not used by other machines.
+// freePorts returns a list of published ports in which those of the host are not used by other machines, and
+// give way to other deployments.
 func (d *Draft) freePorts(list string) string {
 	used := map[uint16]bool{}
 	for _, i := range model.Walk(d.Model().App.Instances) {
@@ -143,8 +144,9 @@ func (d *Draft) freePorts(list string) string {
 		for host != 0 && used[host] {
 			host++
 		}
-		used[host] = true
-		ports[k] = strings.Replace(item, strconv.Itoa(int(p.Host))+":", strconv.Itoa(int(host))+":", 1)
+		if used[host] = true; host != 0 && p.HostLast == 0 {
+			ports[k] = withHostPort(item, compose.PortsFrom(host))
+		}
 	}
 	return strings.Join(ports, ", ")
 }

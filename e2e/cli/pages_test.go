@@ -51,7 +51,7 @@ func (u *user) removesAtEnd(t *testing.T, args ...string) {
 
 // balancerOnFreePort publishes the balancer of an application on another port than 8080, which may be in use.
 func balancerOnFreePort(t *testing.T, dir string) int {
-	return onFreePort(t, filepath.Join(dir, "instances", "main.instances"), " 8080:")
+	return onFreePort(t, filepath.Join(dir, "instances", "main.instances"), " 8080-8179:")
 }
 
 // onFreePort replaces a published port in a file, given as " PORT:", and returns the new one.

@@ -158,7 +158,7 @@ func newMarket(t *testing.T) market {
 	}
 	for _, balancer := range []string{"haproxy", "nginx"} {
 		b.roboconfIn(t, b.dir, "", "add", balancer)
-		b.edit(t, marketInstances, " 8080:80;", " 0:80;")
+		b.edit(t, marketInstances, " 8080-8179:80;", " 0:80;")
 	}
 	for range 2 { // so that their images need no Python
 		b.edit(t, marketGraph, "extends: VM;", "installer: target;")

@@ -39,7 +39,7 @@ func TestTutorial(t *testing.T) {
 			t.Fatalf("%s: %v:\n%s", line, err, said)
 		}
 		if line == "roboconf init" {
-			port := onFreePort(t, filepath.Join(dir, "roboconf/instances/main.instances"), " 8000:")
+			port := onFreePort(t, filepath.Join(dir, "roboconf/instances/main.instances"), " 8000-8099:")
 			address = fmt.Sprint("localhost:", port)
 			// So that no registry is asked: nothing listens on port 1, and the base is then the fallback.
 			replaceIn(t, filepath.Join(dir, "roboconf/Dockerfile"), "FROM python:", "FROM 127.0.0.1:1/python:")

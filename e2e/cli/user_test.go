@@ -237,6 +237,6 @@ func lampOnAnyPort(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	clitest.Write(t, file, strings.Replace(string(text), " 8080:80;", " 0:80;", 1))
+	clitest.Write(t, file, strings.Replace(string(text), " 8080-8179:80;", " 0:80;", 1))
 	return dir
 }

@@ -26,7 +26,7 @@ import (
 )
 
 // fixed is a port of this host that a sample publishes.
-var fixed = regexp.MustCompile(`(machine\.ports: )\d+:`)
+var fixed = regexp.MustCompile(`(machine\.ports: )[\d-]+:`)
 
 // startLab starts a sample in containers, in which its recipes really run. What it publishes is published on free ports.
 func startLab(t *testing.T, name string, more ...func(*deployment.Options)) *story {

@@ -27,8 +27,8 @@ func upScratch(t *testing.T) *project {
 	p.run("roboconf", "init")
 	recipes, _ := filepath.Glob(filepath.Join(p.dir, "roboconf/graph/*/recipe.properties"))
 	recipe, _ := filepath.Rel(p.dir, recipes[0])
-	p.expect(p.read(recipe), "ports = 8080:8080")
-	p.write(recipe, strings.Replace(p.read(recipe), "8080:8080", fmt.Sprintf("%d:8080", p.port), 1))
+	p.expect(p.read(recipe), "ports = 8080-8179:8080")
+	p.write(recipe, strings.Replace(p.read(recipe), "8080-8179:8080", fmt.Sprintf("%d:8080", p.port), 1))
 	p.run("roboconf", "check", "--strict")
 	p.expect(p.up(), fmt.Sprintf("http://127.0.0.1:%d", p.port))
 	return p
@@ -141,7 +141,7 @@ func TestBusyPortStopsNothing(t *testing.T) {
 	busy, err := net.Listen("tcp", "127.0.0.1:0")
 	p.must(err)
 	port := busy.Addr().(*net.TCPAddr).Port
-	p.write(recipe, strings.Replace(p.read(recipe), fmt.Sprint(p.port, ":"), fmt.Sprint(port, ":"), 1))
+	p.replace(recipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", port))
 	out, code := p.try("roboconf", "up", "--until", "started")
 	p.must(busy.Close())
 	if p.expect(out, "is in use", "recipe.properties"); code == 0 {

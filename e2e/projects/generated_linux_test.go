@@ -43,9 +43,9 @@ func newSource(t testing.TB, name string, files map[string]string) *project {
 func (p *project) generate(flags ...string) string {
 	out := p.run("roboconf", append([]string{"init"}, flags...)...)
 	if p.balanced = strings.Contains(out, "haproxy keeps the port open"); p.balanced {
-		p.replace("roboconf/instances/main.instances", `ports: \d+:`, fmt.Sprintf("ports: %d:", p.port))
+		p.replace("roboconf/instances/main.instances", `ports: [\d-]+:`, fmt.Sprintf("ports: %d:", p.port))
 	} else {
-		p.replace(webRecipe, `ports = \d+:`, fmt.Sprintf("ports = %d:", p.port))
+		p.replace(webRecipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", p.port))
 	}
 	return out
 }

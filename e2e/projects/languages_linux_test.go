@@ -26,7 +26,7 @@ func TestOtherLanguages(t *testing.T) {
 			p.run("roboconf", "init")
 			recipes, _ := filepath.Glob(filepath.Join(p.dir, "roboconf/graph/*/recipe.properties"))
 			recipe, _ := filepath.Rel(p.dir, recipes[0])
-			p.write(recipe, regexp.MustCompile(`ports = \d+:`).ReplaceAllString(p.read(recipe), fmt.Sprintf("ports = %d:", p.port)))
+			p.write(recipe, regexp.MustCompile(`ports = [\d-]+:`).ReplaceAllString(p.read(recipe), fmt.Sprintf("ports = %d:", p.port)))
 			p.run("roboconf", "check", "--strict")
 			p.up()
 			p.expect(p.get("/"), `"one" `+c.page)

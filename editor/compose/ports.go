@@ -1,6 +1,8 @@
 package compose
 
 import (
+	"fmt"
+	"math"
 	"path"
 	"regexp"
 	"slices"
@@ -36,6 +38,15 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 	return c.publish(s, ports)
 }
 
+// PortsFrom returns the ports of the host among which a deployment takes the first free one, for a usual port.
+func PortsFrom(usual uint16) string {
+	const others = 99 // enough for a class on one host
+	if usual < firstFreePort {
+		return strconv.Itoa(int(usual))
+	}
+	return fmt.Sprintf("%d-%d", usual, min(int(usual)+others, math.MaxUint16))
+}
+
 // publish returns a service whose ports are published, on ports that no other service has.
 func (c *conversion) publish(s types.ServiceConfig, ports []string) types.ServiceConfig {
 	var taken []int
@@ -56,8 +67,12 @@ func (c *conversion) publish(s types.ServiceConfig, ports []string) types.Servic
 			host++
 		}
 		taken = append(taken, host)
+		published := PortsFrom(uint16(host))
+		if c.source.FixedPorts {
+			published = strconv.Itoa(host)
+		}
 		s.Ports = append(s.Ports, types.ServicePortConfig{
-			Target: uint32(inner), Published: strconv.Itoa(host), Protocol: protocol,
+			Target: uint32(inner), Published: published, Protocol: protocol,
 		})
 	}
 	return s

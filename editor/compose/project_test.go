@@ -10,23 +10,23 @@ import (
 func TestThePortOfADockerfile(t *testing.T) {
 	for text, want := range map[string]string{
 		"FROM x\nEXPOSE 3000": "" +
-			"ports = 3000:3000\nenv.PORT\nbuild = .\nbuild.dockerfile\nrestart = always",
-		"FROM x\r\nexpose 80/tcp \\\r\n# c\r\n 8080 53/udp":    "ports = 8081:80, 8080:8080, 8053:53/udp",
-		"FROM x AS a\nEXPOSE 1111\nFROM y\nEXPOSE 2222":        "ports = 2222:2222",
-		"FROM x AS A\nEXPOSE 1111\nFROM a\nCMD b":              "ports = 1111:1111",
-		"ARG P=4000\nFROM x\nARG P\nENV Q=\"$P\"\nEXPOSE ${Q}": "ports = 4000:4000",
-		"FROM x\nEXPOSE ${P:-4001}":                            "ports = 4001:4001",
-		"FROM x\nENV PORT 5000":                                "ports = 5000:5000\nenv.PORT",
-		"FROM x\nCMD [\"serve\", \"--port\", \"5001\"]":        "ports = 5001:5001",
-		"FROM x\nCMD gunicorn -b 0.0.0.0:5002 app:app":         "ports = 5002:5002",
-		"FROM x\nCMD python -m http.server 5003":               "ports = 5003:5003",
-		"FROM x\nCMD serve -p ${PORT:-5004}":                   "ports = 5004:5004\nenv.PORT = 5004",
-		"FROM x\nEXPOSE 5005\nCMD serve -p $PORT":              "ports = 5005:5005\nenv.PORT = 5005",
-		"FROM --platform=a docker.io/nginx:alpine":             "ports = 8080:80\nenv.PORT",
-		"FROM php:8-apache":                                    "ports = 8080:80",
+			"ports = 3000-3099:3000\nenv.PORT\nbuild = .\nbuild.dockerfile\nrestart = always",
+		"FROM x\r\nexpose 80/tcp \\\r\n# c\r\n 8080 53/udp":    "ports = 8081-8180:80, 8080-8179:8080, 8053-8152:53/udp",
+		"FROM x AS a\nEXPOSE 1111\nFROM y\nEXPOSE 2222":        "ports = 2222-2321:2222",
+		"FROM x AS A\nEXPOSE 1111\nFROM a\nCMD b":              "ports = 1111-1210:1111",
+		"ARG P=4000\nFROM x\nARG P\nENV Q=\"$P\"\nEXPOSE ${Q}": "ports = 4000-4099:4000",
+		"FROM x\nEXPOSE ${P:-4001}":                            "ports = 4001-4100:4001",
+		"FROM x\nENV PORT 5000":                                "ports = 5000-5099:5000\nenv.PORT",
+		"FROM x\nCMD [\"serve\", \"--port\", \"5001\"]":        "ports = 5001-5100:5001",
+		"FROM x\nCMD gunicorn -b 0.0.0.0:5002 app:app":         "ports = 5002-5101:5002",
+		"FROM x\nCMD python -m http.server 5003":               "ports = 5003-5102:5003",
+		"FROM x\nCMD serve -p ${PORT:-5004}":                   "ports = 5004-5103:5004\nenv.PORT = 5004",
+		"FROM x\nEXPOSE 5005\nCMD serve -p $PORT":              "ports = 5005-5104:5005\nenv.PORT = 5005",
+		"FROM --platform=a docker.io/nginx:alpine":             "ports = 8080-8179:80\nenv.PORT",
+		"FROM php:8-apache":                                    "ports = 8080-8179:80",
 		"FROM x\nRUN <<END\nEXPOSE 1\nEND\nCMD serve": "" +
-			"ports = 8080:8080\nenv.PORT = 8080\nenv-files = lab:optional:.env",
-		"# escape=`\nFROM x\nEXPOSE `\n 6000": "ports = 6000:6000",
+			"ports = 8080-8179:8080\nenv.PORT = 8080\nenv-files = lab:optional:.env",
+		"# escape=`\nFROM x\nEXPOSE `\n 6000": "ports = 6000-6099:6000",
 	} {
 		app, err := project(t, map[string]string{"Dockerfile": text}, Source{})
 		if err != nil {
@@ -42,7 +42,7 @@ func TestThePortOfADockerfile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantKeys(t, app, "Web", "build = .\nbuild.dockerfile = docker/web.Dockerfile\nports = 3000:3000\nenv.PORT = 3000")
+	wantKeys(t, app, "Web", "build = .\nbuild.dockerfile = docker/web.Dockerfile\nports = 3000-3099:3000\nenv.PORT = 3000")
 }
 
 func TestAProcfileNamesTheProcesses(t *testing.T) {
@@ -53,7 +53,7 @@ func TestAProcfileNamesTheProcesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantKeys(t, app, "Web", `command = ["/bin/sh", "-c", "serve -p $$PORT"]`+"\nentrypoint = []\nenv.PORT = 5000\nports = 5000:5000")
+	wantKeys(t, app, "Web", `command = ["/bin/sh", "-c", "serve -p $$PORT"]`+"\nentrypoint = []\nenv.PORT = 5000\nports = 5000-5099:5000")
 	wantKeys(t, app, "Worker", "command = work hard\nbuild = .\nports\nstart-after\nrestart = always")
 	wantKeys(t, app, "Release", "job = true")
 	if strings.Count(app.text("graph/main.graph"), "imports: Release.ip;") != 3 ||

@@ -34,6 +34,8 @@ type baseline struct {
 	Keep  []string `json:"keep,omitempty"`
 	// Balancer is chosen once, because a change closes the port for a moment.
 	Balancer compose.Balancer `json:"balancer,omitempty"`
+	// PortRanges is set for new models. Earlier ones keep their fixed ports.
+	PortRanges bool `json:"portRanges,omitempty"`
 	// Needs are the services that the user chose; nil for those that are proposed.
 	Needs []detect.Service `json:"needs,omitzero"`
 	// Packages are those that init has added. It does not add them again.
@@ -97,7 +99,7 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 		b = baseline{Name: b.Name, Packages: b.Packages, Local: b.Local}
 	}
 	if b.Format == 0 {
-		b.Balancer = compose.ProposeBalancer
+		b.Balancer, b.PortRanges = compose.ProposeBalancer, true
 	}
 	if o.Balancer != "" {
 		var err error

@@ -45,6 +45,7 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 		Root: root, Model: filepath.Join(root, workspace.ModelFolder), LookupEnv: env, Port: b.Port, Shared: len(b.Packages) > 0,
 		Balancer: b.Balancer,
 	}
+	from.FixedPorts = !b.PortRanges
 	names, manifest := b.From, ""
 	switch {
 	case len(names) == 0:

@@ -485,7 +485,7 @@ func TestARefusedStepIsTold(t *testing.T) {
 
 // Changes that are impossible while the application runs are rejected with a reason before any step starts.
 func TestWhatCannotBeChangedIsNotDoable(t *testing.T) {
-	app, now := application(t, ""), application(t, instances, "8080:80", "8081:80")
+	app, now := application(t, ""), application(t, instances, "8080-8179:80", "8081:80")
 	s := New(simulator.New(app, simulator.Options{Seed: 1}), app, 0)
 	s.Do(manager.DeployAndStart{})
 	rest(t, s)
