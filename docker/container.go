@@ -63,6 +63,28 @@ func (h *Handler) create(ctx context.Context, s target.Spec) (target.Machine, er
 	if err != nil {
 		return none, err
 	}
+	// A port may be taken at any time, also by a program that only the engine sees.
+	for refused := []uint16(nil); ; {
+		if err := h.assignPorts(ctx, e, s.Key, with.ports, refused); err != nil {
+			return none, err
+		}
+		m, err := h.launch(ctx, e, s, with, tag)
+		port := movablePort(err, with.ports)
+		if port == 0 || m.ID == "" {
+			return m, err
+		}
+		if err := e.remove(ctx, m.ID); err != nil { // it has never run
+			return m, err
+		}
+		refused = append(refused, port)
+	}
+}
+
+// launch creates and starts the container of a machine.
+func (h *Handler) launch(
+	ctx context.Context, e *Engine, s target.Spec, with settings, tag string,
+) (target.Machine, error) {
+	none := target.Machine{Key: s.Key}
 	made := h.createFor(ctx, e, s, with, tag)
 	if made != nil && !conflicts(made) {
 		if _, err := os.Stat(with.told); with.told != "" && errors.Is(err, fs.ErrNotExist) { // another process destroys the machine
@@ -107,11 +129,12 @@ func (h *Handler) prepare(ctx context.Context, e *Engine, s target.Spec, with *s
 	if with.told, err = h.createUserDataFile(ctx, e, s); err != nil {
 		return "", err
 	}
-	own, err := e.keepAll(ctx, s.Key, with.volumes)
+	with.owner = h.owner(s.Key.App)
+	own, err := e.keepAll(ctx, s.Key, with.owner, with.volumes)
 	if err != nil {
 		return "", err
 	}
-	others, err := e.mounts(ctx, s.Key, with.mounts)
+	others, err := e.mounts(ctx, s.Key, with.owner, with.mounts)
 	own = append(own, others...)
 	with.options.Mounts = append(own, h.inheritedVolumes(s.Key, own)...)
 	return tag, err
@@ -152,7 +175,11 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 		Labels: map[string]string{}, ExposedPorts: network.PortSet{}, User: "root",
 	}}
 	maps.Copy(o.Config.Labels, s.labels)
+	maps.Copy(o.Config.Labels, s.owner.labels())
 	maps.Copy(o.Config.Labels, m.Labels())
+	if ports := portsLabel(s.ports); ports != "" {
+		o.Config.Labels[labelPorts] = ports
+	}
 	o.Config.Labels[LabelRole], o.Config.Labels[LabelDeployment] = "machine", k.Domain
 	if m.SurgeOf != "" && s.runsImage() {
 		o.Config.Labels[labelSurgeOf] = m.SurgeOf

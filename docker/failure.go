@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os/exec"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/containerd/errdefs"
@@ -46,8 +47,23 @@ var said = []struct {
 	{"address pools have been fully subnetted", target.Quota, false, noNetwork}, // since Docker 27
 }
 
-// portTaken matches the port in an engine's error about a port that is in use.
-var portTaken = regexp.MustCompile(`(?i):(\d+)(?: failed: port is already allocated|: bind: address already in use)`)
+// portTaken matches the port in an engine's error about a port that is in use. The second form is that of moby since
+// version 28 (libnetwork, bindTCPOrUDP), in which the address of the container may follow.
+var portTaken = regexp.MustCompile(`(?i):(\d+)(?: failed: port is already allocated|: bind: address already in use)|` +
+	`bind host port (?:for )?(?:[\d.]+|\[[^]]*\]):(\d+)\S* address already in use`)
+
+// takenPort returns the port that is in use according to an error; 0 for none.
+func takenPort(err error) uint16 {
+	if err == nil {
+		return 0
+	}
+	found := portTaken.FindStringSubmatch(err.Error())
+	if found == nil {
+		return 0
+	}
+	port, _ := strconv.ParseUint(found[1]+found[2], 10, 16) // one of them has digits
+	return uint16(port)
+}
 
 // short replaces the text of an error. errors.Is still finds the original error.
 type short struct {
@@ -62,8 +78,8 @@ func (s short) Unwrap() error    { return s.error }
 // shorten removes unhelpful parts of an engine's error text.
 func shorten(err error) error {
 	text := err.Error()
-	if port := portTaken.FindStringSubmatch(text); port != nil {
-		return short{i18n.Textf("port %s of this host is in use", port[1]), err}
+	if port := takenPort(err); port != 0 {
+		return short{i18n.Textf("port %s of this host is in use", strconv.Itoa(int(port))), err}
 	}
 	if said := strings.ReplaceAll(text, "Error response from daemon: ", ""); said != text {
 		return short{i18n.Raw(said), err}

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/docker/hostport"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
@@ -55,6 +56,8 @@ type Handler struct {
 	from      Discovery
 	progress  Progress
 	sharedDir string // see WithSharedDir
+	owner     func(app string) Owner
+	ports     hostport.Store
 	// step is called before each change on the engine. Tests end the process there (TG-111, TG-120).
 	step func(what string)
 
@@ -75,7 +78,7 @@ var _ target.Handler = (*Handler)(nil)
 func NewHandler(from Discovery, progress Progress) *Handler {
 	return &Handler{
 		from: from, progress: progress, step: func(string) {}, engines: map[string]*Engine{},
-		unplugged: map[string]netip.Addr{},
+		unplugged: map[string]netip.Addr{}, owner: func(string) Owner { return Owner{} },
 	}
 }
 
@@ -151,13 +154,15 @@ type settings struct {
 	hostname string
 	aliases  []string
 	labels   map[string]string
+	owner    Owner
 	address  netip.Addr // zero if the engine chooses one
 }
 
 // published is a port of the machine that is also open on the engine's host.
 type published struct {
-	port network.Port
-	at   network.PortBinding
+	port     network.Port
+	at       network.PortBinding
+	declared model.PublishedPort
 }
 
 // read parses the properties. The reader contains the errors.
@@ -255,6 +260,9 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		key, ours := target.KeyOf(c.Labels)
 		if !ours || domain != "" && key.Domain != domain {
 			continue // labels of another program, or the engine ignored the filter
+		}
+		if domain == "" && h.isNeighbour(c.Labels) {
+			continue
 		}
 		m := target.Machine{Key: key, Origin: target.OriginOf(c.Labels), ID: c.ID, Phase: phases[c.State], Published: outside(c.Ports)}
 		if c.NetworkSettings != nil {

@@ -66,11 +66,14 @@ func (s settings) adaptToImage(o *client.ContainerCreateOptions, k target.Key) {
 }
 
 // mounts returns the folders of the host and the shared volumes of a machine, and creates missing ones.
-func (e *Engine) mounts(ctx context.Context, k target.Key, volumes []image.Volume) (list []mount.Mount, err error) {
+func (e *Engine) mounts(
+	ctx context.Context, k target.Key, owner Owner, volumes []image.Volume,
+) (list []mount.Mount, err error) {
 	for _, v := range volumes {
 		m := mount.Mount{Type: mount.TypeBind, Source: v.Source, Target: v.Target, ReadOnly: v.ReadOnly}
 		if v.Kind == image.Named {
-			made, err := e.keepAll(ctx, target.Key{Domain: k.Domain, App: k.App, Scope: sharedScope}, []kept{{v.Source, v.Target}})
+			shared := target.Key{Domain: k.Domain, App: k.App, Scope: sharedScope}
+			made, err := e.keepAll(ctx, shared, owner, []kept{{v.Source, v.Target}})
 			if err != nil {
 				return nil, err
 			}

@@ -84,8 +84,5 @@ func publish(text string) (published, error) {
 	if p.Host != 0 { // otherwise the engine chooses a free one
 		at.HostPort = strconv.Itoa(int(p.Host))
 	}
-	if p.HostLast != 0 {
-		at.HostPort += "-" + strconv.Itoa(int(p.HostLast))
-	}
-	return published{port, at}, nil
+	return published{port, at, p}, nil
 }

@@ -3,6 +3,7 @@ package docker
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -40,11 +41,12 @@ func (k kept) volume(of target.Key) string {
 }
 
 // keepAll returns the mounts for the volumes of a machine and creates missing volumes.
-func (e *Engine) keepAll(ctx context.Context, key target.Key, all []kept) ([]mount.Mount, error) {
+func (e *Engine) keepAll(ctx context.Context, key target.Key, owner Owner, all []kept) ([]mount.Mount, error) {
 	var mounts []mount.Mount
 	for _, k := range all {
 		name := k.volume(key)
 		labels := map[string]string{labelData: key.Domain, LabelApp: key.App, LabelScope: key.Scope, labelFolder: k.folder, LabelRole: "data"}
+		maps.Copy(labels, owner.labels()) // a volume that exists keeps its labels
 		made, err := e.api.VolumeCreate(ctx, client.VolumeCreateOptions{Name: name, Labels: labels})
 		if err == nil && made.Volume.Labels[labelData] != key.Domain {
 			err = i18n.Errorf("a volume with that name exists that does not belong to the machine; remove or rename it")
@@ -64,6 +66,7 @@ type Volume struct {
 	App        string    `json:"app"`
 	Path       string    `json:"path"`   // of the machine
 	Folder     string    `json:"folder"` // on the machine
+	Owner      Owner     `json:"-"`
 	created    time.Time // zero if the engine does not report it
 }
 
@@ -84,7 +87,8 @@ func (e *Engine) Volumes(ctx context.Context, deployment string) ([]Volume, erro
 		}
 		created, _ := time.Parse(time.RFC3339, v.CreatedAt) // it is optional
 		list = append(list, Volume{
-			v.Name, v.Labels[labelData], v.Labels[LabelApp], v.Labels[LabelScope], v.Labels[labelFolder], created,
+			v.Name, v.Labels[labelData], v.Labels[LabelApp], v.Labels[LabelScope], v.Labels[labelFolder],
+			ownerOf(v.Labels), created,
 		})
 	}
 	slices.SortFunc(list, func(x, y Volume) int {
@@ -110,9 +114,13 @@ func (h *Handler) Volumes(ctx context.Context, s target.Spec) (target.VolumePlan
 	if err != nil {
 		return plan, err
 	}
-	for _, v := range slices.DeleteFunc(all, func(v Volume) bool { return v.Path == sharedScope }) {
+	me := h.owner(s.Key.App)
+	for _, v := range all {
+		if v.Path == sharedScope || v.Deployment != s.Key.Domain && !v.Owner.mayHaveBecome(me) {
+			continue
+		}
 		labels := map[string]string{LabelDomain: v.Deployment, LabelApp: v.App, LabelScope: v.Path}
-		if v.Deployment == s.Key.Domain { // the engine does not store the environment
+		if v.Deployment == s.Key.Domain { // older volumes do not name the environment
 			labels[target.LabelEnvironment] = s.Origin.Environment
 		}
 		plan.Stored = append(plan.Stored,

@@ -63,7 +63,7 @@ func (c inspected) written(ctx context.Context) (files []string, dir string, err
 
 // withWrittenVolume calls a function with a container that mounts the volume, and never runs.
 func (c inspected) withWrittenVolume(ctx context.Context, do func(id string) error) error {
-	mounts, err := c.engine.keepAll(ctx, c.heir(), []kept{writtenVolume})
+	mounts, err := c.engine.keepAll(ctx, c.heir(), ownerOf(c.Config.Labels), []kept{writtenVolume})
 	if err != nil {
 		return err
 	}

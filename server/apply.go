@@ -44,7 +44,9 @@ func checkQuery(q api.PlanQuery, environment string) error {
 }
 
 func wantedBy(q api.PlanQuery) release.Wanted {
-	return release.Wanted{Back: q.Back, Release: q.Release, Restart: q.Restart, AtOnce: q.AtOnce, Live: q.Live}
+	return release.Wanted{
+		Back: q.Back, Release: q.Release, Restart: q.Restart, AtOnce: q.AtOnce, Live: q.Live, FreePorts: q.FreePorts,
+	}
 }
 
 // wanted is wantedBy for a manager, whose folder of the application may lack what was uploaded.

@@ -115,7 +115,7 @@ func (g *Gateway) approveRestart(ctx context.Context, l launch) error {
 	if !l.Back {
 		_, o.Draft = g.uploaded()
 	}
-	w := release.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce}
+	w := release.Wanted{Back: l.Back, Release: l.Release, Restart: l.Restart, AtOnce: l.AtOnce, FreePorts: l.FreePorts}
 	c, err := deployment.Preview(ctx, o, w)
 	if err == nil {
 		err = checkApproval(ctx, checked(c), l.Approval)

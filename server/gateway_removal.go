@@ -44,11 +44,19 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 			f, err = host.Down(ctx, f.Reference(), silent, progress)
 		}
 	}
+	if errors.Is(err, api.ErrNoDeployment) && q.Volumes {
+		if f, invalid := g.planned(ctx); invalid == nil {
+			err = cmp.Or(f.ForgetPorts(), err)
+		}
+	}
 	if err != nil {
 		return err
 	}
 	result.Application, result.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
 	result.KeptVolumes, err = f.Volumes().Leave(ctx, q.Volumes)
+	if q.Volumes {
+		err = errors.Join(err, f.ForgetPorts())
+	}
 	return cmp.Or(send(api.RemovalPart{Removed: &result}), err)
 }
 

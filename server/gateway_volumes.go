@@ -56,26 +56,52 @@ func (g *Gateway) listVolumes(ctx context.Context, _ api.None) ([]api.Volume, er
 		return nil, err
 	}
 	defer v.release()
-	list := []api.Volume{}
+	return g.describeVolumes(ctx, v)
+}
+
+// describeVolumes returns the volumes with their owners.
+func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Volume, err error) {
+	list = []api.Volume{}
 	if v.engine != nil {
 		list, err = v.engine.Volumes(ctx, "")
 	}
 	for _, one := range v.clouds {
 		list = append(list, one.Volume)
 	}
-	if dir, name := g.files(); dir != "" && len(list) > 0 {
-		f, err := g.find()
-		if errors.Is(err, api.ErrNoDeployment) {
-			f, _ = g.planned(ctx) // without valid files, none is its own
+	var f deployment.Record
+	if dir, _ := g.files(); dir != "" && len(list) > 0 {
+		var missing error
+		if f, missing = g.find(); errors.Is(missing, api.ErrNoDeployment) {
+			f, _ = g.planned(ctx) // without that, none is its own
 		}
-		for i, one := range list {
-			list[i].Own = f.Domain != "" && one.Deployment == f.Domain && (name != "" || one.App == f.Name)
-		}
+	}
+	known, _ := g.Options.Host().List() // some may be damaged
+	me := g.Options.Host().User()
+	for i := range list {
+		list[i] = withOwner(list[i], me, f, known)
 	}
 	return list, err
 }
 
-func (g *Gateway) removeVolumes(ctx context.Context, q api.NamesRequest, send func(string) error) error {
+// withOwner says whose a volume is, for a user with some deployments who asks about one application. Volumes of earlier
+// releases name only their deployment.
+func withOwner(v api.Volume, me platform.User, asked deployment.Record, known []deployment.Record) api.Volume {
+	for _, f := range append(slices.Clip(known), asked) {
+		if v.Owner == "" && !v.Cloud && f.Domain == v.Deployment && f.Name == v.App {
+			v.Owner, v.User, v.Source, v.Environment = me.ID, me.Name, f.Source, f.Environment
+		}
+	}
+	inLab := asked.Environment == ""
+	byName := asked.Domain != "" && v.Deployment == asked.Domain && (!inLab || v.App == asked.Name)
+	// The deployment is not known after one with --domain, nor is the name while the descriptor is invalid.
+	byFolder := inLab && v.Environment == "" && v.Owner == me.ID && v.Source == asked.Source &&
+		(asked.Name == "" || asked.Name == v.App)
+	v.Own = byName || byFolder
+	v.Foreign = !v.Own && v.Owner != "" && v.Owner != me.ID
+	return v
+}
+
+func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest, send func(string) error) error {
 	v, err := g.volumes(ctx)
 	if err != nil {
 		return err
@@ -86,11 +112,35 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.NamesRequest, send fu
 	if err := confirm(ctx, f, i18n.Textf("remove the volumes %s", strings.Join(q.Names, ", "))); err != nil {
 		return err
 	}
+	all, err := g.describeVolumes(ctx, v)
+	if err != nil {
+		return err
+	}
+	ownLeft := false
+	for _, one := range all {
+		named := slices.Contains(q.Names, one.Name)
+		if ownLeft = ownLeft || one.Own && !named; named && one.Foreign && !q.Foreign {
+			return api.ErrRefused.Errorf("the volume %s belongs to the user %s (%s)", one.Name, one.User, one.Source)
+		}
+	}
 	for _, name := range q.Names {
 		if err := v.remove(ctx, name); err != nil {
 			return err
 		}
 		_ = send(name) // a client that has ended cancels ctx
+	}
+	if ownLeft || f.Source == "" || f.Environment != "" { // hosts of an environment may have more data
+		return nil
+	}
+	return g.removePasswords(ctx)
+}
+
+// removePasswords removes the generated secrets of a lab that is not deployed.
+func (g *Gateway) removePasswords(ctx context.Context) error {
+	if _, err := g.find(); errors.Is(err, api.ErrNoDeployment) {
+		if f, invalid := g.planned(ctx); invalid == nil && f.Name != "" {
+			return f.Generated().Remove(f.Name)
+		}
 	}
 	return nil
 }

@@ -114,7 +114,9 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 			ID: balancerField, Label: "Balancer", Hint: "by default that of the application, else the first choice",
 			Choices: []overlay.Choice{{Value: "haproxy"}, {Value: "nginx"}, {Value: edit.NoBalancer}},
 		},
-		overlay.Field{ID: packagesField, Label: "Debian packages", Hint: "besides its language, such as python3-django"},
+		overlay.Field{
+			ID: packagesField, Label: "Debian packages", Hint: "besides its language, such as python3-django",
+		},
 		overlay.Field{ID: portField, Label: "Port", Hint: "on this host; by default the first free one from 8080"})
 	return f
 }

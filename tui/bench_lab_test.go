@@ -86,6 +86,9 @@ func (b *Bench) View() *live.View {
 	return &v
 }
 
+// BusyPort is a first plan that needs a free port.
+const BusyPort = "refused: port 8080 is in use"
+
 // Propose adds a step if the lab is new.
 func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Plan, error) {
 	find := b.Session.Propose(want)
@@ -99,6 +102,11 @@ func (b *Bench) Propose(want *model.Application) func(context.Context) (live.Pla
 			p.Steps = append(PlanLines(b.Uses), p.Steps...)
 		}
 		p.Restart = b.Restart
+		if b.First == BusyPort {
+			free := p
+			free.Steps = PlanLines("+ create everything  new", "/front gets port 8081")
+			p.Doable, p.WithFreePorts = 0, func(context.Context) (live.Plan, error) { return free, nil }
+		}
 		return b.withName(p), b.Refuses
 	}
 }

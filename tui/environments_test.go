@@ -181,6 +181,17 @@ func TestFirstStartAsksNothing(t *testing.T) {
 	p.See("Do this in the lab?", "the port 8080 is taken")
 }
 
+func TestOneKeyTakesAFreePort(t *testing.T) {
+	p := sitInLab(t, 80, 24)
+	p.first = tui.BusyPort
+	p.Keys("f5", "l")
+	p.See("port 8080 is in use", "Take a free port")
+	p.Keys("f")
+	p.See("/front gets port 8081")
+	p.Keys("y")
+	p.See("●10/10")
+}
+
 // The end in a first plan moves while the user reads it. That is no reason to ask again, unlike another price.
 func TestFirstPlanMayBeReadSlowly(t *testing.T) {
 	const plan = "costs %s USD\nmachines expire at 2026-12-01 %s\n+ create everything  new"

@@ -70,7 +70,9 @@ func (rs *runs) proposeInLab(q consent.Request) {
 		rs.reloadDue = noReload // this plan has the saved files
 	}
 	rs.jobs.work(planning(q), func(ctx context.Context, _ func(i18n.Text)) (err error) {
-		plan, err = find(ctx)
+		if plan, err = find(ctx); q.FreePorts && plan.WithFreePorts != nil {
+			plan, err = plan.WithFreePorts(ctx)
+		}
 		return err
 	}, func(err error) {
 		switch {
@@ -144,6 +146,14 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 		if !p.AtOnce {
 			c.Options = append(c.Options, rs.atOnceAction("a"))
 		}
+	}
+	if p.WithFreePorts != nil {
+		take := func() {
+			if rs.kind() == live.Deployment { // it may have ended meanwhile
+				rs.proposeInLab(consent.Request{AtOnce: p.AtOnce, Back: p.Back, FreePorts: true})
+			}
+		}
+		c.Options = append(c.Options, act("plan.free-ports", "f", "Take a free port", "", take))
 	}
 	c.Options = append(c.Options, act("plan.close", "esc", "Close", "", func() {}))
 	rs.do(c)

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
@@ -206,7 +207,7 @@ func (rs *runs) lookAgain() {
 // promote executes the displayed plan. It asks first if the plan has changed since, if it is not on the screen, if the
 // user did not ask for it, or if it was made without the unsaved text.
 func (rs *runs) promote(g promote.Go) {
-	c := consent.Request{Unrequested: g.Unrequested}
+	c := consent.Request{Unrequested: g.Unrequested, FreePorts: planline.HasBusyPort(g.Steps)}
 	if rs.layout.focus == "promote" && len(rs.snap.Dirty) == 0 {
 		c.Seen = g.Steps
 	}

@@ -27,7 +27,8 @@ func (d *Draft) setPort(host string) error {
 		for _, key := range []string{"machine.ports", model.DockerPorts} {
 			ports := items(machine.Data[key])
 			for k, item := range ports {
-				if p, err := model.ParsePublishedPort(item); err == nil && (p.Machine == balancerPort || len(ports) == 1) {
+				p, err := model.ParsePublishedPort(item)
+				if err == nil && (p.Machine == balancerPort || len(ports) == 1) {
 					ports[k] = withHostPort(item, host)
 					return d.apply(refactor.SetProperty(d.Model(), path, "data."+key, strings.Join(ports, ", ")))
 				}

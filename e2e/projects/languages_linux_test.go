@@ -5,7 +5,6 @@ package projects
 import (
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
@@ -26,7 +25,7 @@ func TestOtherLanguages(t *testing.T) {
 			p.run("roboconf", "init")
 			recipes, _ := filepath.Glob(filepath.Join(p.dir, "roboconf/graph/*/recipe.properties"))
 			recipe, _ := filepath.Rel(p.dir, recipes[0])
-			p.write(recipe, regexp.MustCompile(`ports = [\d-]+:`).ReplaceAllString(p.read(recipe), fmt.Sprintf("ports = %d:", p.port)))
+			p.replace(recipe, `ports = [\d-]+:`, fmt.Sprintf("ports = %d:", p.port))
 			p.run("roboconf", "check", "--strict")
 			p.up()
 			p.expect(p.get("/"), `"one" `+c.page)

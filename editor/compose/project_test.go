@@ -11,7 +11,8 @@ func TestThePortOfADockerfile(t *testing.T) {
 	for text, want := range map[string]string{
 		"FROM x\nEXPOSE 3000": "" +
 			"ports = 3000-3099:3000\nenv.PORT\nbuild = .\nbuild.dockerfile\nrestart = always",
-		"FROM x\r\nexpose 80/tcp \\\r\n# c\r\n 8080 53/udp":    "ports = 8081-8180:80, 8080-8179:8080, 8053-8152:53/udp",
+		"FROM x\r\nexpose 80/tcp \\\r\n# c\r\n 8080 53/udp": "" +
+			"ports = 8081-8180:80, 8080-8179:8080, 8053-8152:53/udp",
 		"FROM x AS a\nEXPOSE 1111\nFROM y\nEXPOSE 2222":        "ports = 2222-2321:2222",
 		"FROM x AS A\nEXPOSE 1111\nFROM a\nCMD b":              "ports = 1111-1210:1111",
 		"ARG P=4000\nFROM x\nARG P\nENV Q=\"$P\"\nEXPOSE ${Q}": "ports = 4000-4099:4000",
@@ -42,7 +43,8 @@ func TestThePortOfADockerfile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantKeys(t, app, "Web", "build = .\nbuild.dockerfile = docker/web.Dockerfile\nports = 3000-3099:3000\nenv.PORT = 3000")
+	wantKeys(t, app, "Web",
+		"build = .\nbuild.dockerfile = docker/web.Dockerfile\nports = 3000-3099:3000\nenv.PORT = 3000")
 }
 
 func TestAProcfileNamesTheProcesses(t *testing.T) {
@@ -53,7 +55,8 @@ func TestAProcfileNamesTheProcesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantKeys(t, app, "Web", `command = ["/bin/sh", "-c", "serve -p $$PORT"]`+"\nentrypoint = []\nenv.PORT = 5000\nports = 5000-5099:5000")
+	wantKeys(t, app, "Web", `command = ["/bin/sh", "-c", "serve -p $$PORT"]`+
+		"\nentrypoint = []\nenv.PORT = 5000\nports = 5000-5099:5000")
 	wantKeys(t, app, "Worker", "command = work hard\nbuild = .\nports\nstart-after\nrestart = always")
 	wantKeys(t, app, "Release", "job = true")
 	if strings.Count(app.text("graph/main.graph"), "imports: Release.ip;") != 3 ||

@@ -36,7 +36,7 @@ func (q CleanRequest) Allows(o Orphan) bool {
 	return (q.Kept || !o.Kept) && (o.Certain || o.Deployment == q.Lost)
 }
 
-// NamesRequest names volumes or secrets.
+// NamesRequest names secrets.
 type NamesRequest struct {
 	Names []string `json:"names"`
 }

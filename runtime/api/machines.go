@@ -55,4 +55,16 @@ type Volume struct {
 	Cloud bool `json:"cloud,omitempty"`
 	// Own is set in the list of an environment or a folder, if its deployment has made the volume.
 	Own bool `json:"own,omitempty"`
+
+	Owner       string `json:"owner,omitempty"`       // identifies its user; missing if that is not known
+	User        string `json:"user,omitempty"`        // the name of the account of its owner
+	Source      string `json:"source,omitempty"`      // the folder of its application
+	Environment string `json:"environment,omitempty"` // that of its deployment; missing for a lab
+	Foreign     bool   `json:"foreign,omitempty"`     // it belongs to another user of the engine
+}
+
+// VolumeRemovalRequest says which volumes are removed.
+type VolumeRemovalRequest struct {
+	Names   []string `json:"names"`
+	Foreign bool     `json:"foreign,omitempty"` // they may belong to other users
 }

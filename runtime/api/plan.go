@@ -19,6 +19,8 @@ type PlanQuery struct {
 	Restart bool `json:"restart,omitempty"` // upgrade all outdated instances in place, also without a rollout file
 	AtOnce  bool `json:"atOnce,omitempty"`  // stop all that changes, then upgrade it; ignores "at least" and stages
 	Live    bool `json:"live,omitempty"`    // a saved file causes it, not a user who reads it; environments refuse that
+	// FreePorts lets a free port of the host replace a fixed one that is in use.
+	FreePorts bool `json:"freePorts,omitempty"`
 	// Files is the digest of an Upload, in place of the folder of the application. A gateway takes the last one of its
 	// client.
 	Files      string `json:"files,omitempty"`

@@ -114,6 +114,7 @@ type ManagerRequest struct {
 	Approval
 	Restart   bool          `json:"restart,omitempty"`   // the approved plan was made with restart
 	AtOnce    bool          `json:"atOnce,omitempty"`    // the approved plan was made with atOnce
+	FreePorts bool          `json:"freePorts,omitempty"` // the approved plan was made with freePorts
 	Back      bool          `json:"back,omitempty"`      // the approved plan returns to the last good version; it needs known
 	Release   int           `json:"release,omitempty"`   // with back: it returns to this release instead
 	Keep      bool          `json:"keep,omitempty"`      // a deployment keeps its manager and its targets

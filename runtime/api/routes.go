@@ -183,8 +183,8 @@ var (
 		"Removes orphans")
 	GetVolumes = route[None, []Volume]("GET /v1/volumes", Reader, GatewayOnly|AnyHost,
 		"The volumes in the container engine of the environment or of the host, and the free ones in its clouds")
-	PostVolumeRemoval = route[NamesRequest, string]("POST /v1/volumes/removal", Admin, GatewayOnly|Stream|AnyHost,
-		"Removes volumes with their content, and names each one that is gone")
+	PostVolumeRemoval = route[VolumeRemovalRequest, string]("POST /v1/volumes/removal", Admin,
+		GatewayOnly|Stream|AnyHost, "Removes volumes with their content, and names each one that is gone")
 	GetSecrets = route[None, []string]("GET /v1/secrets", Admin, GatewayOnly|AlsoTCP,
 		"The names of the secrets of the host")
 	PostSecret = route[SecretRequest, None]("POST /v1/secrets", Admin, GatewayOnly|AlsoTCP,

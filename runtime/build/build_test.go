@@ -153,7 +153,9 @@ func TestBuildsAreSharedAndOrdered(t *testing.T) {
 		"roboconf/shop.worker:lab-e3b0c44298fc", "roboconf/shop.worker" + own,
 	})
 	prefixes := map[string]bool{}
-	for _, q := range []Request{{Source: "/a", Cache: "/ann"}, {Source: "/b", Cache: "/ann"}, {Source: "/a", Cache: "/bob"}} {
+	for _, q := range []Request{
+		{Source: "/a", Cache: "/ann"}, {Source: "/b", Cache: "/ann"}, {Source: "/a", Cache: "/bob"},
+	} {
 		q.Template = f.Template
 		prefixes[(&component{project: &project{Request: q}}).ownPrefix()] = true
 	}

@@ -61,7 +61,21 @@ func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []plan
 	return notes
 }
 
+// undeployNotes names the command for each machine whose settings cannot change, unless portBlockers does.
+func (f *Record) undeployNotes(p plan.Plan) (notes []planline.Line) {
+	for _, r := range p.Refused {
+		if r.Settings && (f.Environment == "" || !r.Ports) {
+			notes = append(notes, planline.Notef("to replace %s, with its disk, run %s, then apply the files again",
+				r.Path, f.undeployCommand(r.Path)))
+		}
+	}
+	return notes
+}
+
 func (f *Record) undeployCommand(path string) string {
+	if f.Environment == "" {
+		return shellword.Join("roboconf", "do", "undeploy", path)
+	}
 	return shellword.Join("roboconf", "do", "--at", f.Environment, "undeploy", path)
 }
 

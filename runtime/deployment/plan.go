@@ -66,9 +66,10 @@ type Plan struct {
 	version           *api.AppVersion // that it returns to; nil for the files of the user
 	release           release.Choice
 	settingsPlan      settingsPlan
-	noInstances       int  // the position of api.NoInstances in Blockers, from 1; 0 for none
-	retargeted        bool // it has other targets than the deployment
-	settings          bool // it has other settings than those that the manager reads while it runs
+	ports             platform.PortPlan
+	topics            map[int]planline.Topic // of Blockers, by position
+	retargeted        bool                   // it has other targets than the deployment
+	settings          bool                   // it has other settings than those that the manager reads while it runs
 }
 
 // Template returns the files of the plan.
@@ -85,13 +86,25 @@ func (c Plan) Doable() int {
 	return len(c.Images) + cmp.Or(len(c.Diff.Phases), len(c.Diff.Steps))
 }
 
-// Lines returns the plan for users: what they must know before they confirm it, then the steps with their reasons.
+// Lines returns the plan for users: what they must know before they confirm it, the steps with their reasons, then
+// the ports and volumes that machines get.
 func (c Plan) Lines() (lines []planline.Line) {
 	lines = c.refusals()
 	for _, use := range c.hostUses() {
 		lines = append(lines, planline.Warningf(use))
 	}
-	lines = slices.Concat(lines, planline.Notes(c.expenseLines()), c.Notes)
+	lines = append(lines, planline.Notes(c.expenseLines())...)
+	var ports, volumes []planline.Line
+	for _, note := range c.Notes {
+		switch note.Topic {
+		case planline.Port:
+			ports = append(ports, note)
+		case planline.Volume:
+			volumes = append(volumes, note)
+		default:
+			lines = append(lines, note)
+		}
+	}
 	for _, i := range c.Images {
 		lines = append(lines, planline.Additionf(i))
 	}
@@ -100,6 +113,7 @@ func (c Plan) Lines() (lines []planline.Line) {
 	} else {
 		lines = append(lines, c.stepLines()...)
 	}
+	lines = slices.Concat(lines, ports, volumes)
 	if c.Expenses != nil {
 		lines = append(lines, planline.Notes(c.Expenses.Bill.Details())...)
 	}
@@ -123,10 +137,19 @@ func (c Plan) refusals() (lines []planline.Line) {
 	for _, why := range slices.Concat(refused, c.Blockers) {
 		lines = append(lines, planline.Refusalf(why))
 	}
-	if c.noInstances > 0 {
-		lines[len(refused)+c.noInstances-1].Topic = planline.NoInstances
+	for n := range c.Blockers {
+		lines[len(refused)+n].Topic = c.topics[n]
 	}
 	return lines
+}
+
+// block adds a blocker that programs treat specially.
+func (c *Plan) block(topic planline.Topic, why i18n.Text) {
+	if c.topics == nil {
+		c.topics = map[int]planline.Topic{}
+	}
+	c.topics[len(c.Blockers)] = topic
+	c.Blockers = append(c.Blockers, why)
 }
 
 // firstSteps returns the steps of a new deployment: one for each instance; in an environment, one for each machine.
@@ -228,13 +251,14 @@ func (f *Record) makePlan(
 		}
 		c.Expenses, c.bills = e.Expenses, e.Created
 		c.Notes, c.Blockers = f.previewExpiry(time.Now())
-		c.Notes = slices.Concat(c.Notes, planline.Notes(f.volumeNotes(ctx, where, c.named, app)),
+		c.Notes = slices.Concat(c.Notes, f.volumeNotes(ctx, where, c.named, app),
 			planline.Notes(e.Reach.Ways)) // after the price
 		c.Blockers = append(e.Reach.Blockers, c.Blockers...)
 		f.inspect(ctx, where, &c, app)
 	}
 	if err == nil && (has(plan.Create, plan.Add, plan.Start) || c.Diff.Machines != nil) {
 		f.review(ctx, where, &c, app)
+		err = f.planPorts(ctx, where, &c, files.FreePorts)
 	}
 	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
 	c.secrets = secrets.Needed(where, t, stored)
@@ -255,10 +279,10 @@ func (f *Record) annotate(where platform.Provider, c *Plan) {
 	_, upgrades := where.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
-		c.Blockers = append(c.Blockers, api.NoInstances)
-		c.noInstances = len(c.Blockers)
+		c.block(planline.NoInstances, api.NoInstances)
 	}
-	c.Blockers = slices.Concat(c.Blockers, f.portBlockers(c.Diff, c.named, app), f.busyPorts(where, *c))
+	c.Blockers = slices.Concat(c.Blockers, f.portBlockers(c.Diff, c.named, app))
+	c.Notes = append(c.Notes, f.undeployNotes(c.Diff)...)
 	if c.New {
 		others, _ := f.OnHost().List() // some may be damaged
 		c.Notes = append(c.Notes, planline.Notes(f.duplicateNotes(others))...)

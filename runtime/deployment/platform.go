@@ -35,6 +35,7 @@ func (f Record) ForPlatform() platform.Deployment {
 		Domain: f.Domain, Dir: f.Dir, Target: f.Target, Origin: f.origin(nil), Engine: f.Engine, Recipes: f.Recipes,
 		End: f.removal, Term: f.Takeover.Term, Secrets: f.machineSecrets(platform.OwnSecret),
 		Programs: f.programs, Reached: f.Address != "" && f.Broker != brokers.Sidecar,
+		User: f.OnHost().User(), SourceOf: f.sourceOf,
 	}
 }
 

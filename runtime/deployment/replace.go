@@ -87,19 +87,6 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []planline.Li
 	return []planline.Line{planline.Warningf(text, api.Few(losing))}
 }
 
-// closedPortNotes names the published ports that do not answer while their machines are replaced.
-func closedPortNotes(c Plan) (notes []planline.Line) {
-	held := heldClaims(c.Before)
-	for _, path := range c.Diff.Machines {
-		for _, claim := range held[path] {
-			if port := claim.Port.Port(); port != 0 {
-				notes = append(notes, planline.Warningf("port %d does not answer until the next %s has started", port, path))
-			}
-		}
-	}
-	return slices.Compact(notes)
-}
-
 // leftVolumeNotes names the volumes that replaced machines leave, because their programs then start without those data.
 func leftVolumeNotes(c Plan) (notes []planline.Line) {
 	for _, path := range c.Diff.Machines {

@@ -48,6 +48,11 @@ func (s *Running) Begin(ctx context.Context, c Plan, release int, orBack bool) (
 // prepareRollout gives the manager what the steps of a plan need, and returns them.
 func (s *Running) prepareRollout(ctx context.Context, c Plan) (op manager.Rollout, err error) {
 	op = c.Diff.Rollout()
+	if keep := c.ports.Keep; keep != nil {
+		if err := keep(); err != nil {
+			return op, err
+		}
+	}
 	if c.New {
 		op.Steps[0].Op, op.InPlace = nil, c.from.App.Rollout // a rollout belongs to an application that exists
 		return op, s.Create(ctx, c)

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -28,7 +29,8 @@ type machineVolumes struct {
 // expect in its place.
 func (f *Record) volumeNotes(
 	ctx context.Context, where platform.Provider, t *template.Template, now managerd.App,
-) (notes []i18n.Text) {
+) []planline.Line {
+	var notes []i18n.Text
 	keeper, keeps := where.Handler().(target.VolumeKeeper)
 	app := t.App
 	var machines []machineVolumes
@@ -58,7 +60,11 @@ func (f *Record) volumeNotes(
 		machines = append(machines, m)
 	}
 	inModel := func(path string) bool { return model.Find(app.Instances, path) != nil }
-	return append(notes, describeVolumes(machines, inModel)...)
+	lines := planline.Notes(notes)
+	for _, text := range describeVolumes(machines, inModel) {
+		lines = append(lines, planline.Notef(text).About(planline.Volume))
+	}
+	return lines
 }
 
 // descriptionNotes says what becomes of the volumes of the model on a new machine of a cloud or a host, and what such a

@@ -251,7 +251,8 @@ func (m *maker) both(path string, parent *model.Component, old, now, said *model
 	case another == "" && settings != "" && machine && m.deployed(path):
 		m.refuse(Add, path, "[[step]]change",
 			i18n.Textf("%s; the settings of a deployed machine cannot change: undeploy it first", settings))
-		m.refused[len(m.refused)-1].Ports = publishedPorts(old) != publishedPorts(now)
+		last := &m.refused[len(m.refused)-1]
+		last.Settings, last.Ports = true, publishedPorts(old) != publishedPorts(now)
 	case another != "" || settings != "":
 		reason := another
 		if reason == "" {

@@ -149,6 +149,8 @@ type Refusal struct {
 	Path         string
 	Text, Reason i18n.Text
 	Ports        bool // the change includes the published ports of a machine
+	// Settings is set if the change needs another machine.
+	Settings bool
 }
 
 // Change says what cannot be done, and to which instance.

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// Claim is what a container takes of its host: a fixed port, or else a shared volume or a path that it can write.
+// Claim is what a container takes of its host: a port, or else a shared volume or a path that it can write. The first
+// port of a range stands for the one that it has.
 type Claim struct {
 	Port     netip.AddrPort // the address is zero if the model names none
 	Protocol string
@@ -26,7 +27,7 @@ func (c Claim) Overlaps(other Claim) bool {
 func Claims(properties map[string]string) (list []Claim) {
 	properties = ModelKeys(properties)
 	for _, item := range targetkeys.Items(properties[model.DockerPorts]) {
-		if p, err := model.ParsePublishedPort(item); err == nil && p.Host != 0 && p.HostLast == 0 {
+		if p, err := model.ParsePublishedPort(item); err == nil && p.Host != 0 {
 			list = append(list, Claim{Port: netip.AddrPortFrom(p.Address, p.Host), Protocol: p.Protocol})
 		}
 	}

@@ -85,15 +85,25 @@ type Deployment struct {
 	Recipes string            // Run or Simulated
 	Term    target.Term       // of its manager
 	Secrets Secrets
+	User    User
 
 	// Programs has the agents of machines. It is zero where none are planned or created.
 	Programs linuxbin.Finder
 	// Reached is set if the way of the machines to their broker is settled, so that Prepare need not try it.
 	Reached bool
 
+	// SourceOf returns the folder of one of its applications. It may be nil.
+	SourceOf func(app string) string
 	Progress func(i18n.Text) // may be nil
 	// End returns when the manager removes the machines of a target; zero for never. It may be nil.
 	End func(properties map[string]string) time.Time
+}
+
+// User is the owner of deployments.
+type User struct {
+	ID       string // differs for each user of an engine
+	Name     string // of the account
+	PortsDir string // the folder with the ports that the deployments keep
 }
 
 // EndOf calls End, if there is one.

@@ -27,6 +27,7 @@ type Request struct {
 	Chosen      bool            // the user has just chosen a lab, which accepts its first start
 	Unrequested bool            // the user did not ask for the plan, so the default answer is no
 	AtOnce      bool            // it is a full update
+	FreePorts   bool            // a free port replaces a fixed one that is in use
 	Back        bool            // it returns to the last good version
 	Saved       []string        // the files that were saved for it without a question
 

@@ -125,6 +125,10 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 	}
 	if p.Blocked() != nil { // the manager would do none of the steps
 		plan.Doable = 0
+		if planline.HasBusyPort(p.Lines) && !q.FreePorts {
+			q.FreePorts = true
+			plan.WithFreePorts = func(ctx context.Context) (live.Plan, error) { return r.propose(ctx, q) }
+		}
 		return plan
 	}
 	if first, has := present.ManagerStep(p); has {
@@ -144,7 +148,7 @@ func (r *Run) planOf(p api.Plan, q api.PlanQuery) live.Plan {
 func (r *Run) restart(ctx context.Context, p proposal, progress func(i18n.Text)) (live.Lab, error) {
 	q := r.in.Manager
 	q.Keep, q.Known, q.Back, q.Restart, q.Shown = false, p.query.Back, p.query.Back, p.query.Restart, p.Digest
-	q.AtOnce = p.query.AtOnce
+	q.AtOnce, q.FreePorts = p.query.AtOnce, p.query.FreePorts
 	next, err := r.in.Reopen(ctx, q, progress)
 	if errors.Is(err, api.ErrOtherPlan) {
 		err = live.ErrOtherPlan

@@ -140,6 +140,8 @@ type Plan struct {
 	Back bool
 	// Same reports that the saved files are those that were applied last.
 	Same bool
+	// WithFreePorts is set if a fixed port is in use. It returns the plan that takes a free one, and may take long.
+	WithFreePorts func(context.Context) (Plan, error)
 	// Restart is set if the manager must be restarted before the plan is applied. The caller leaves the lab, calls
 	// Restart, and gives the plan to the lab that it returns.
 	Restart func(ctx context.Context, progress func(i18n.Text)) (Lab, error)

@@ -129,11 +129,13 @@ var mayReach = []importRule{
 		runtime/plan/...
 		samples catalogue editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"docker", "it creates containers; the caller decides what runs in them", values + engine + `
-		runtime/bus runtime/target docker/hostimage docker/aptconfig docker/dockerfile model/diag internal/i18n
+		runtime/bus runtime/target docker/hostimage docker/hostport docker/aptconfig docker/dockerfile
+		model/diag internal/i18n
 		internal/config/targetkeys runtime/plugin/program`},
 	{"docker/aptconfig", leaf, ""},
 	{"docker/dockerfile", leaf, "github.com/moby/patternmatcher"},
 	{"docker/hostimage", leaf, ""},
+	{"docker/hostport", "it decides about ports, and knows no engine", values + "internal/sys/atomicfile"},
 	{"docker/swarm", "it creates services; the caller decides what runs in them", values + engine + clouds + `
 		docker/... runtime/bus runtime/target/cluster runtime/plugin/program`},
 	{"docs/reference", leaf, ""},
@@ -325,6 +327,7 @@ var mayReach = []importRule{
 		"runtime/deployment", "it selects the broker and the machines of one host, and connects them for cmd",
 		sourceParts + language + machines + engine + `
 		github.com/emersion/... internal/codec/javaprops present runtime/... docker docker/aptconfig docker/hostimage samples
+		docker/hostport
 		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
 		editor/watch golang.org/x/sys internal/notify/...
 		internal/codec/jsonfile internal/proxy internal/secret internal/trust go.yaml.in/yaml/v4`,
@@ -410,7 +413,8 @@ var mayReach = []importRule{
 		runtime/plugin/mounts
 		runtime/target/ssh runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
 	{"runtime/platform/cluster", "cmd passes the engines in; images have the names of a lab", platformTypes + engine + `
-		docker docker/aptconfig docker/dockerfile docker/hostimage internal/proxy runtime/platform/join runtime/target/cloud
+		docker docker/aptconfig docker/dockerfile docker/hostimage docker/hostport
+		internal/proxy runtime/platform/join runtime/target/cloud
 		runtime/target/cluster runtime/target/userdata`},
 	{"runtime/platform/container", "it adapts the container engine", platformTypes + engine + "docker/..."},
 	{"runtime/platform/join", "it serves the machines of any provider", platformTypes + `

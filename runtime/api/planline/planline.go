@@ -14,7 +14,7 @@ import (
 // Line is a line of a plan or of its rehearsal.
 type Line struct {
 	Kind  Kind      `json:"kind"`            // note, warning, refusal, step, addition or preparation
-	Topic Topic     `json:"topic,omitempty"` // noInstances, machineDiffers or expiry
+	Topic Topic     `json:"topic,omitempty"` // noInstances, machineDiffers, expiry, port or volume
 	Path  string    `json:"path,omitempty"`  // the first instance that a step concerns
 	Text  i18n.Text `json:"text"`            // the whole line, with its sign or number
 	// RemovedBy is what removes the machines after an expiry: manager, clean or destroy.
@@ -45,6 +45,8 @@ const (
 	NoInstances    Topic = "noInstances"    // the files have no instance, although something runs
 	MachineDiffers Topic = "machineDiffers" // a machine keeps packages or volumes that differ from the files
 	Expiry         Topic = "expiry"         // when machines expire; that time moves until the first plan is applied
+	Port           Topic = "port"           // a machine gets another port of the host than its usual one, or none
+	Volume         Topic = "volume"         // which volume a machine gets
 )
 
 // Remover is what removes machines that have expired.
@@ -128,6 +130,11 @@ func Has(lines []Line, kinds ...Kind) bool {
 // HasTopic reports whether a line has a topic.
 func HasTopic(lines []Line, topic Topic) bool {
 	return slices.ContainsFunc(lines, func(l Line) bool { return l.Topic == topic })
+}
+
+// HasBusyPort reports whether a plan is refused because a port of the host is in use.
+func HasBusyPort(lines []Line) bool {
+	return slices.ContainsFunc(lines, func(l Line) bool { return l.Kind == Refusal && l.Topic == Port })
 }
 
 // Texts returns the text of each line.

@@ -18,6 +18,8 @@ type Wanted struct {
 	AtOnce  bool // stop all that changes, then upgrade it; see plan.Want
 	Live    bool // a saved file causes it; see plan.Want
 	OrBack  bool // return to the last good release if this one fails
+	// FreePorts lets a free port of the host replace a fixed one that is in use.
+	FreePorts bool
 	// Foreign means that the files are an upload, and do not replace the folder of the application.
 	Foreign bool
 	// Deployed takes the files of the current release if those were foreign, for a client that cannot see the folder.

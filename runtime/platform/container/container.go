@@ -73,6 +73,7 @@ var _ interface {
 	platform.HostUser
 	platform.Replacer
 	platform.Reviewer
+	platform.PortPlanner
 	platform.Observer
 	platform.LogReader
 	platform.VolumeStore
@@ -81,9 +82,15 @@ var _ interface {
 // Open returns the provider for a deployment.
 func Open(d platform.Deployment) *Provider {
 	from := Engines(d)
-	return &Provider{
-		deployment: d, engines: from, machines: docker.NewHandler(from, d.Progress).WithSharedDir(d.MachinesDir()),
+	machines := docker.NewHandler(from, d.Progress).WithSharedDir(d.MachinesDir()).WithPorts(portStore(d))
+	if d.SourceOf != nil {
+		machines.WithOwner(func(app string) docker.Owner {
+			return docker.Owner{
+				ID: d.User.ID, User: d.User.Name, Source: d.SourceOf(app), Environment: d.Origin.Environment,
+			}
+		})
 	}
+	return &Provider{deployment: d, engines: from, machines: machines}
 }
 
 // Prepare creates the network of the deployment.
@@ -195,7 +202,10 @@ func (p *Provider) Volumes(ctx context.Context, domain string) (list []api.Volum
 		all, err := e.Volumes(ctx, domain)
 		list = make([]api.Volume, len(all))
 		for i, v := range all {
-			list[i] = api.Volume{Name: v.Name, Deployment: v.Deployment, App: v.App, Path: v.Path, Folder: v.Folder}
+			list[i] = api.Volume{
+				Name: v.Name, Deployment: v.Deployment, App: v.App, Path: v.Path, Folder: v.Folder,
+				Owner: v.Owner.ID, User: v.Owner.User, Source: v.Owner.Source, Environment: v.Owner.Environment,
+			}
 		}
 		return err
 	})

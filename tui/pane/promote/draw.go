@@ -74,7 +74,7 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
 		end := w - 1
-		if mark := t.Say("deployed"); at.Environment != "" && p.isDeployed(at) { // it may cost money
+		if mark := t.Say("deployed"); p.isDeployed(at) { // it holds ports, and may cost money
 			end -= cell.Width(mark) + 1
 			g.Put(end+1, y, mark, t.Style(theme.Good))
 		}
@@ -240,6 +240,8 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	case p.executing():
 	case at.Conflict:
 		foot = append(foot, "Enter: resolve the conflict, r: refresh")
+	case planline.HasBusyPort(at.Steps):
+		foot = append(foot, "Enter: take a free port, r: refresh")
 	case refused(at):
 		foot = append(foot, "r: refresh")
 	default:

@@ -303,7 +303,7 @@ func (p *Pane) deployOff() i18n.Text {
 		return "fix the severe problems first"
 	case p.atOpen() && (!p.open.Planned || at.Off != "" || p.unsaved || p.silent()): // it is computed again
 		return ""
-	case at.Conflict: // its dialog offers the cures
+	case at.Conflict, planline.HasBusyPort(at.Steps): // its dialog offers the cures
 		return ""
 	case p.looking && !p.atOpen():
 		return "the check is still running"

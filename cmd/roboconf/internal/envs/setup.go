@@ -174,7 +174,7 @@ func volumesIn(
 		return err
 	})
 	return left, func(ctx context.Context, seen []setup.Leftover) error {
-		var q api.NamesRequest
+		var q api.VolumeRemovalRequest
 		for _, l := range seen {
 			q.Names = append(q.Names, l.ID)
 		}

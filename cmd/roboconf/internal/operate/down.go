@@ -45,7 +45,7 @@ func DownCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&volumes, "volumes", false,
-		"also remove the volumes of its machines (machine.volumes), and its generated passwords")
+		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
 	reach.AddConfirm(cmd)
 	addLost(cmd)
 	return cmd
@@ -105,7 +105,7 @@ func leaveVolumes(cmd *cobra.Command, s cli.Streams, h *reach.Host, what string,
 	for _, v := range all {
 		names = append(names, v.Name)
 	}
-	return removeVolumes(cmd, s, d.Client, names)
+	return removeVolumes(cmd, s, d.Client, api.VolumeRemovalRequest{Names: names})
 }
 
 // mayHaveVolumes reports whether leaveVolumes has to look for some.

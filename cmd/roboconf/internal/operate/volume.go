@@ -2,6 +2,8 @@ package operate
 
 import (
 	"cmp"
+	"context"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
+	"github.com/roboconf/workbench/runtime/deployment"
 )
 
 // VolumeCommand returns roboconf volume.
@@ -23,9 +26,22 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			"of this application and environment that no machine uses.",
 		Args: cobra.NoArgs,
 	}
+	list, remove := volumeListCommand(s, h), volumeRemoveCommand(s, h)
+	cmd.AddCommand(list, remove)
+	for _, sub := range cmd.Commands() {
+		reach.AddHostFlags(sub, "use the engine and the clouds of this environment, see roboconf push")
+	}
+	reach.AddConfirm(remove)
+	return cmd
+}
+
+func volumeListCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var format string
-	list := &cobra.Command{
-		Use: "list", Short: "List the volumes of machines", Args: cobra.NoArgs, Example: "  roboconf volume list --format json\n  roboconf volume list --at staging",
+	var everybody bool
+	cmd := &cobra.Command{
+		Use: "list", Short: "List the volumes of machines", Args: cobra.NoArgs,
+		Long:    "Lists your volumes: name, application, machine, folder on the machine, user, deployment.",
+		Example: "  roboconf volume list --format json\n  roboconf volume list --at staging",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := h.ConnectHost(cmd, s)
 			if err != nil {
@@ -35,39 +51,81 @@ func VolumeCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			shown := slices.DeleteFunc(all, func(v api.Volume) bool { return v.Foreign && !everybody })
 			if format == "json" {
-				return cli.WriteJSON(s.Out, all, "  ")
+				return cli.WriteJSON(s.Out, shown, "  ")
 			}
 			var rows [][]string
-			for _, v := range all {
-				rows = append(rows, []string{v.Name, v.App, v.Path, cmp.Or(v.Folder, "-")})
+			for _, v := range shown {
+				row := []string{v.Name, v.App, v.Path, cmp.Or(v.Folder, "-")}
+				if !v.Cloud { // those are all of the environment
+					row = append(row, s.Clean(cmp.Or(v.User, "?")), s.Clean(deploymentOf(v)))
+				}
+				rows = append(rows, row)
 			}
-			return s.Styles().Table(s.Out, nil, rows, nil)
+			err = s.Styles().Table(s.Out, nil, rows, nil)
+			if hidden := len(all) - len(shown); hidden > 0 {
+				s.Say("volumes of other users: %d; --all lists them", hidden)
+			}
+			return err
 		},
 	}
-	cli.FormatFlag(list, &format, "text or json", "text", "json")
-	cmd.AddCommand(list, &cobra.Command{
+	cli.FormatFlag(cmd, &format, "text or json", "text", "json")
+	cmd.Flags().BoolVar(&everybody, "all", false, "also list the volumes of other users of the engine")
+	return cmd
+}
+
+// deploymentOf returns the deployment of a volume as commands take it.
+func deploymentOf(v api.Volume) string {
+	return cmp.Or(deployment.In(v.Source, v.Environment), v.Deployment)
+}
+
+func volumeRemoveCommand(s cli.Streams, h *reach.Host) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
 		Use: "remove NAME...", Short: "Remove volumes and their content", Args: cli.MinimumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, names []string) error {
 			c, err := h.ConnectHost(cmd, s)
 			if err != nil {
 				return err
 			}
-			return removeVolumes(cmd, s, c, args)
+			q := api.VolumeRemovalRequest{Names: names, Foreign: yes}
+			if !yes {
+				if q.Foreign, err = confirmOwners(cmd.Context(), s, c, names); err != nil {
+					return err
+				}
+			}
+			return removeVolumes(cmd, s, c, q)
 		},
-	})
-	for _, sub := range cmd.Commands() {
-		reach.AddHostFlags(sub, "use the engine and the clouds of this environment, see roboconf push")
-		if sub != list {
-			reach.AddConfirm(sub)
-		}
 	}
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before removing the volumes of other users")
 	return cmd
 }
 
+// confirmOwners asks before volumes of other users are removed; in a terminal also for those whose user is not known.
+func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names []string) (foreign bool, err error) {
+	all, _ := client.Get(ctx, c, api.GetVolumes, api.None{}) // the removal reports that, and refuses foreign ones
+	unknown := false
+	for _, v := range all {
+		switch {
+		case !slices.Contains(names, v.Name):
+		case v.Foreign:
+			foreign = true
+			s.Say("the volume %s belongs to the user %s (%s)", v.Name, v.User, deploymentOf(v))
+		case v.Owner == "" && !v.Cloud && !v.Own && cli.IsTerminal(s.In):
+			unknown = true
+			s.Say("the volume %s does not name its user, and may not be yours", v.Name)
+		}
+	}
+	if foreign || unknown {
+		err = cli.Confirm(ctx, s, "Remove the data for good?")
+	}
+	return foreign, err
+}
+
 // removeVolumes removes volumes by name. An environment may ask for its name first.
-func removeVolumes(cmd *cobra.Command, s cli.Streams, c *client.Client, names []string) error {
+func removeVolumes(cmd *cobra.Command, s cli.Streams, c *client.Client, q api.VolumeRemovalRequest) error {
 	reach.AnswerQuestions(cmd, s, c)
 	removed := func(name string) error { s.Say("removed %s", name); return nil }
-	return client.Stream(cmd.Context(), c, api.PostVolumeRemoval, api.NamesRequest{Names: names}, removed)
+	return client.Stream(cmd.Context(), c, api.PostVolumeRemoval, q, removed)
 }

@@ -72,7 +72,8 @@ func TestVolumesOfProtectedEnvironmentNeedItsName(t *testing.T) {
 	c := reachtest.ConnectStaging(t, "protected = true\n", "handler = docker\ndocker.endpoint = unix://"+engine+"\n")
 	for answer, want := range map[string]error{"": api.ErrConfirm, "other": api.ErrWrongName, "staging": api.ErrRefused} {
 		c.Caller.Confirmed = answer
-		_, err := client.List(t.Context(), c, api.PostVolumeRemoval, api.NamesRequest{Names: []string{"data"}})
+		q := api.VolumeRemovalRequest{Names: []string{"data"}}
+		_, err := client.List(t.Context(), c, api.PostVolumeRemoval, q)
 		if !errors.Is(err, want) {
 			t.Errorf("%q: %v", answer, err)
 		}

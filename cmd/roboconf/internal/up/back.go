@@ -52,5 +52,6 @@ func BackCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	cmd.Flags().IntVar(&o.release, "release", 0, "return to this release instead of the last good one")
 	cmd.Flags().BoolVar(&o.trust, "trust", false, trustHelp)
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
+	cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
 	return cmd
 }

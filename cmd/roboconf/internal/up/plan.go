@@ -45,6 +45,7 @@ func planning(s cli.Streams, o options, cmd *cobra.Command) *cobra.Command {
 	if !o.diff {
 		cmd.Flags().BoolVar(&o.restart, "restart", false, "show the plan of push --restart")
 		cmd.Flags().BoolVar(&o.atOnce, "at-once", false, "show the plan of push --at-once")
+		cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
 		cmd.Flags().BoolVar(&o.faults, "faults", false, faultsHelp)
 	}
 	return cmd

@@ -42,6 +42,7 @@ type options struct {
 	diff                                   bool // with plan: only the steps, and ErrProblems if there are any
 	faults                                 bool // plans say what a fault during them would do
 	atOnce                                 bool // see cli.AtOnceHelp
+	freePorts                              bool // see freePortsHelp
 	upgrade                                bool // see upgradeHelp
 	orBack                                 bool // return to the last good files if not everything is started
 	back                                   bool // apply the last good files, see roboconf back
@@ -56,6 +57,8 @@ type options struct {
 const trustHelp = "allow the application to use the host of its manager as the plan shows; see roboconf trust"
 
 const restartHelp = "upgrade all outdated instances in place, one after another, also without a rollout file"
+
+const freePortsHelp = "take a free port of the host for each fixed one that is in use"
 
 const upgradeHelp = "do not ask: allow additions and restarts, and refuse a plan that can lose data"
 
@@ -131,6 +134,7 @@ func (o *options) flags(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.watch, "watch", false, "apply files when they are saved, with live reload")
 	cmd.Flags().BoolVar(&o.restart, "restart", false, restartHelp+" (default with --watch)")
 	cmd.Flags().BoolVar(&o.atOnce, "at-once", false, cli.AtOnceHelp)
+	cmd.Flags().BoolVar(&o.freePorts, "free-ports", false, freePortsHelp)
 	cmd.Flags().StringVar(&o.scenario, "scenario", "", "play a scenario, as in roboconf sim, instead of starting everything, then undeploy")
 	cmd.Flags().StringVar(&o.trace, "trace", "", "also save a trace to this file; roboconf --trace FILE DIR shows it")
 	cmd.Flags().BoolVar(&o.keep, "keep", false, "keep the machines running when this command ends")
@@ -255,7 +259,7 @@ func (o options) choices() api.Choices {
 func (o options) managerRequest() (q api.ManagerRequest, err error) {
 	q = api.ManagerRequest{
 		Choices: o.choices(), Known: o.back, Back: o.back, Release: o.release, Restart: o.restart, Attached: o.attached,
-		Broker: o.broker, Beat: o.beat, Grace: o.grace, AtOnce: o.atOnce,
+		Broker: o.broker, Beat: o.beat, Grace: o.grace, AtOnce: o.atOnce, FreePorts: o.freePorts,
 	}
 	if o.reports == "" {
 		return q, nil

@@ -1,0 +1,143 @@
+package hostport
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sys/atomicfile"
+)
+
+// Assignment is the port that a Request got.
+type Assignment struct {
+	Path     string `json:"path"`
+	First    uint16 `json:"first"`
+	Last     uint16 `json:"last,omitempty"`
+	Machine  uint16 `json:"machine"`
+	Protocol string `json:"protocol"`
+	Port     uint16 `json:"port"`
+}
+
+func (r Request) assignment(port uint16) Assignment {
+	return Assignment{r.Path, r.Host, r.HostLast, r.Machine, r.Protocol, port}
+}
+
+// Assignments are those of an application. A fixed port has one only if it was replaced.
+type Assignments []Assignment
+
+// Of returns the port of a request; 0 if it has none.
+func (list Assignments) Of(r Request) uint16 {
+	for _, a := range list {
+		if a == r.assignment(a.Port) {
+			return a.Port
+		}
+	}
+	return 0
+}
+
+// with returns the list after some choices. Those of other requests stay, because a rollback makes them again.
+func (list Assignments) with(choices []Choice) Assignments {
+	list = slices.Clone(list)
+	for _, c := range choices {
+		list = slices.DeleteFunc(list, func(a Assignment) bool { return a == c.assignment(a.Port) })
+		if c.Port != 0 && (!c.IsFixed() || c.Port != c.Host) {
+			list = append(list, c.assignment(c.Port))
+		}
+	}
+	return list
+}
+
+// Store is a folder with a file of assignments for each deployment of a user. The zero value stores nothing.
+type Store struct{ Dir string }
+
+const format = 1
+
+type stored struct {
+	Format int                    `json:"format"`
+	Apps   map[string]Assignments `json:"apps"`
+}
+
+// writing is enough as a lock, because a deployment has one manager.
+var writing sync.Mutex
+
+func (s Store) file(domain string) string { return filepath.Join(s.Dir, domain+".json") }
+
+// read returns no assignments for a missing or damaged file: they are made again.
+func (s Store) read(file string) (content stored) {
+	if s.Dir == "" {
+		return content
+	}
+	text, _ := os.ReadFile(file)
+	if json.Unmarshal(text, &content) != nil || content.Format != format {
+		content.Apps = nil
+	}
+	return content
+}
+
+// Kept returns the assignments of an application.
+func (s Store) Kept(domain, app string) Assignments { return s.read(s.file(domain)).Apps[app] }
+
+// Reserved returns the ports of all deployments, in any order.
+func (s Store) Reserved() (ports []uint16) {
+	files, _ := os.ReadDir(s.Dir) // there may be none
+	for _, f := range files {
+		for _, list := range s.read(filepath.Join(s.Dir, f.Name())).Apps {
+			for _, a := range list {
+				ports = append(ports, a.Port)
+			}
+		}
+	}
+	return ports
+}
+
+// Keep stores choices for an application.
+func (s Store) Keep(domain, app string, choices []Choice) error {
+	return s.change(domain, app, func(list Assignments) Assignments { return list.with(choices) })
+}
+
+// Forget removes the assignments of an application.
+func (s Store) Forget(domain, app string) error {
+	return s.change(domain, app, func(Assignments) Assignments { return nil })
+}
+
+func (s Store) change(domain, app string, change func(Assignments) Assignments) error {
+	writing.Lock()
+	defer writing.Unlock()
+	file := s.file(domain)
+	content := s.read(file)
+	list := change(content.Apps[app])
+	switch {
+	case s.Dir == "" || slices.Equal(list, content.Apps[app]):
+		return nil
+	case content.Format > format:
+		return i18n.Errorf("write %s: %w", file, i18n.Errorf("it was written by a newer roboconf; use that one"))
+	case content.Apps == nil:
+		content = stored{format, map[string]Assignments{}}
+	}
+	if content.Apps[app] = list; len(list) == 0 {
+		delete(content.Apps, app)
+	}
+	if err := write(file, content); err != nil {
+		return i18n.Errorf("write %s: %w", file, err)
+	}
+	return nil
+}
+
+func write(file string, content stored) error {
+	if len(content.Apps) == 0 {
+		if err := os.Remove(file); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	text, _ := json.Marshal(content) // texts and numbers can be encoded
+	return atomicfile.Write(file, text, 0o600)
+}

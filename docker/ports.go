@@ -1,0 +1,152 @@
+package docker
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/client"
+
+	"github.com/roboconf/workbench/docker/hostport"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// labelPorts has the published ports of a machine, because an engine lists only those of running containers.
+const labelPorts = "rbc.ports"
+
+// WithPorts sets where the handler keeps the ports that machines got.
+func (h *Handler) WithPorts(store hostport.Store) *Handler {
+	h.ports = store
+	return h
+}
+
+// HostPorts returns what is known of the ports of the engine's host, for an application of a deployment.
+func (h *Handler) HostPorts(ctx context.Context, domain, app string) (hostport.Host, error) {
+	e, err := h.engine(ctx, "")
+	if err != nil {
+		return hostport.Host{}, err
+	}
+	return h.hostPorts(ctx, e, target.Key{Domain: domain, App: app})
+}
+
+func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostport.Host, error) {
+	here, me := hostport.OnThisHost(e.host), h.owner(k.App)
+	host := hostport.Host{
+		Kept: h.ports.Kept(k.Domain, k.App), Reserved: h.ports.Reserved(),
+		Listens: func(p model.PublishedPort) bool { return here && hostport.Listens(p) },
+	}
+	found, err := e.api.ContainerList(ctx, client.ContainerListOptions{All: true})
+	for _, c := range found.Items {
+		host.Holders = append(host.Holders, holdersOf(c, k, me)...)
+	}
+	return host, err
+}
+
+// holdersOf returns the ports of a container, as the application of a key sees them.
+func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Holder) {
+	one := hostport.Holder{Stopped: phases[c.State] != target.Running}
+	switch key, isMachine := target.KeyOf(c.Labels); {
+	case !isMachine:
+		one.Name = i18n.Textf("the container %s", strings.TrimPrefix(strings.Join(c.Names, ","), "/"))
+	case key.Domain == k.Domain && key.App == k.App:
+		one.Name, one.Path = i18n.Raw(key.Scope), key.Scope
+	default:
+		owner := ownerOf(c.Labels)
+		one.Name = owner.describe(key, me)
+		one.Sibling = key.App == k.App && (owner.ID == "" || owner.ID == me.ID && owner.Source == me.Source)
+	}
+	for _, p := range c.Ports {
+		if p.PublicPort != 0 {
+			one.PublishedPort = model.PublishedPort{
+				Address: cmp.Or(p.IP, netip.IPv4Unspecified()), Protocol: p.Type,
+				Host: p.PublicPort, Machine: p.PrivatePort,
+			}
+			list = append(list, one)
+		}
+	}
+	for item := range strings.FieldsSeq(c.Labels[labelPorts]) {
+		if p, err := model.ParsePublishedPort(item); err == nil && one.Stopped {
+			one.PublishedPort = p
+			list = append(list, one)
+		}
+	}
+	return list
+}
+
+// portsLabel returns the value of labelPorts.
+func portsLabel(ports []published) string {
+	var items []string
+	for _, p := range ports {
+		if p.at.HostPort != "" {
+			items = append(items, fmt.Sprintf("%s:%s:%s", p.at.HostIP, p.at.HostPort, p.port))
+		}
+	}
+	return strings.Join(items, " ")
+}
+
+// assignPorts sets the ports of the host for a new machine. refused are those that the engine could not open.
+// A port of the plan is not probed again, because the virtual machine of an engine may still forward it for the
+// machine that was just removed.
+func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, ports []published, refused []uint16) error {
+	taken := slices.Clone(refused)
+	for i, p := range ports {
+		r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}
+		if r.Host == 0 {
+			continue
+		}
+		port := h.ports.Kept(k.Domain, k.App).Of(r)
+		if port == 0 && r.IsFixed() {
+			continue
+		}
+		if port == 0 || slices.Contains(refused, port) {
+			var err error
+			if port, err = h.choosePort(ctx, e, k, r, taken); err != nil {
+				return err
+			}
+		}
+		ports[i].at.HostPort = strconv.Itoa(int(port))
+		taken = append(taken, port) // the next item may have the same range
+	}
+	return nil
+}
+
+// choosePort chooses and keeps a port that no plan has chosen, or that was taken since.
+func (h *Handler) choosePort(
+	ctx context.Context, e *Engine, k target.Key, r hostport.Request, refused []uint16,
+) (uint16, error) {
+	host, err := h.hostPorts(ctx, e, k)
+	if err != nil {
+		return 0, err
+	}
+	listens := host.Listens
+	host.Listens = func(p model.PublishedPort) bool { return slices.Contains(refused, p.Host) || listens(p) }
+	c := host.Choose([]hostport.Request{r}, func(hostport.Holder) bool { return false })[0]
+	if c.Port == 0 {
+		return 0, &target.Error{
+			Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
+			Err: i18n.Errorf(c.Refusal()), Fix: portAdvice,
+		}
+	}
+	if c.Busy != nil {
+		h.progress.say(c.Note())
+	}
+	return c.Port, h.ports.Keep(k.Domain, k.App, []hostport.Choice{c})
+}
+
+// movablePort returns the port that the engine could not open, if the machine may get another one; otherwise 0.
+func movablePort(err error, ports []published) uint16 {
+	busy := takenPort(err)
+	for _, p := range ports {
+		if p.at.HostPort == strconv.Itoa(int(busy)) && (p.declared.HostLast != 0 || p.declared.Host != busy) {
+			return busy
+		}
+	}
+	return 0
+}

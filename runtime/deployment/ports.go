@@ -1,0 +1,98 @@
+package deployment
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// planPorts adds to a plan which ports of the host its new machines get, so that nothing is created or stopped in vain.
+// free lets a free port replace a fixed one that is busy.
+func (f *Record) planPorts(ctx context.Context, where platform.Provider, c *Plan, free bool) (err error) {
+	planner, is := where.(platform.PortPlanner)
+	if !is {
+		return nil
+	}
+	t := c.named
+	q := platform.PortQuery{App: f.Name, Stays: c.keepsMachine, Free: free, Promoted: c.New && f.Environment != ""}
+	for m := range platform.Machines(t.App) {
+		if !c.keepsMachine(m.Path) {
+			m.Properties, _ = platform.Described(t.App.Graph, m, t.Targets)
+			q.Machines = append(q.Machines, m)
+		}
+	}
+	if c.ports, err = planner.PlanPorts(ctx, q); err != nil {
+		return i18n.Errorf("look for free ports: %w", err)
+	}
+	for _, text := range c.ports.Notes {
+		c.Notes = append(c.Notes, planline.Notef(text).About(planline.Port))
+	}
+	for _, r := range c.ports.Refusals {
+		c.block(planline.Port, i18n.Textf("%s; take a free port with --free-ports, or publish another one in %s",
+			r.Reason, portsPlace(t, r.Path)))
+	}
+	return nil
+}
+
+// keepsMachine reports whether the machine at a path exists, and is neither replaced nor removed.
+func (c Plan) keepsMachine(path string) bool {
+	st, _ := c.Before.Status(path)
+	if st.MachineID == "" || slices.Contains(c.Diff.Machines, path) {
+		return false
+	}
+	if wanted := model.Find(c.named.App.Instances, path); wanted != nil {
+		return wanted.Component == st.Component
+	}
+	old := model.Find(c.Before.Instances, path)
+	return old != nil && old.Data[manager.ByRule] != ""
+}
+
+// portsPlace returns the file that publishes the ports of a machine.
+func portsPlace(t *template.Template, path string) string {
+	machine := model.Find(t.App.Instances, path)
+	if _, own := model.WithDockerNames(machine.Data)[model.DockerPorts]; own {
+		return machine.File
+	}
+	for _, i := range machine.Children {
+		if spec := t.Images[i.Component]; spec != nil && spec.Values[image.KeyPorts] != "" {
+			return fmt.Sprint(spec.File, ":", spec.Lines[image.KeyPorts])
+		}
+	}
+	return template.InheritedTarget(t.App.Graph, t.Targets, machine.Component).File
+}
+
+// closedPortNotes names the published ports that do not answer while their machines are replaced.
+func closedPortNotes(c Plan) (notes []planline.Line) {
+	claims := heldClaims(c.Before)
+	for _, path := range c.Diff.Machines {
+		ports, known := c.ports.Held[path]
+		for _, claim := range claims[path] {
+			if port := claim.Port.Port(); port != 0 && !known {
+				ports = append(ports, port)
+			}
+		}
+		for _, port := range slices.Sorted(slices.Values(ports)) {
+			notes = append(notes,
+				planline.Warningf("port %d does not answer until the next %s has started", port, path))
+		}
+	}
+	return slices.Compact(notes)
+}
+
+// ForgetPorts lets an application that is not deployed begin with its usual ports again.
+func (f Record) ForgetPorts() error {
+	provider := f.openProvider(nil)
+	defer provider.Close()
+	if planner, is := provider.(platform.PortPlanner); is {
+		return planner.ForgetPorts(f.Name)
+	}
+	return nil
+}

@@ -1,0 +1,27 @@
+package cloud
+
+import (
+	"context"
+	"slices"
+
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// PlanPorts implements platform.PortPlanner, for the machines that are containers.
+func (c *provider) PlanPorts(ctx context.Context, q platform.PortQuery) (platform.PortPlan, error) {
+	if c.containers == nil {
+		return platform.PortPlan{}, nil
+	}
+	elsewhere := func(m manager.Machine) bool { return c.otherOf(m.Path, m.Component) != c.containers }
+	q.Machines = slices.DeleteFunc(slices.Clone(q.Machines), elsewhere)
+	return c.containers.PlanPorts(ctx, q)
+}
+
+// ForgetPorts implements platform.PortPlanner.
+func (c *provider) ForgetPorts(app string) error {
+	if c.containers == nil {
+		return nil
+	}
+	return c.containers.ForgetPorts(app)
+}

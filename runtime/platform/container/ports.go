@@ -1,0 +1,53 @@
+package container
+
+import (
+	"context"
+
+	"github.com/roboconf/workbench/docker/hostport"
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/platform"
+)
+
+// PlanPorts implements platform.PortPlanner.
+func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan platform.PortPlan, err error) {
+	var requests []hostport.Request
+	for _, m := range q.Machines {
+		for _, item := range targetkeys.Items(m.Properties[model.DockerPorts]) {
+			port, err := model.ParsePublishedPort(item)
+			if err == nil && port.Host != 0 { // a reference has no value yet
+				requests = append(requests, hostport.Request{Path: m.Path, PublishedPort: port})
+			}
+		}
+	}
+	if len(requests) == 0 {
+		return plan, nil
+	}
+	host, err := p.machines.HostPorts(ctx, p.deployment.Domain, q.App)
+	if err != nil {
+		return plan, err
+	}
+	plan.Held = map[string][]uint16{}
+	for i, h := range host.Holders {
+		if h.Path != "" {
+			host.Holders[i].Leaves, plan.Held[h.Path] = !q.Stays(h.Path), append(plan.Held[h.Path], h.Host)
+		}
+	}
+	choices := host.Choose(requests, func(h hostport.Holder) bool { return q.Free || q.Promoted && h.Sibling })
+	for _, c := range choices {
+		if c.Port == 0 {
+			plan.Refusals = append(plan.Refusals, platform.PortRefusal{Path: c.Path, Reason: c.Refusal()})
+		} else if note := c.Note(); note != "" {
+			plan.Notes = append(plan.Notes, note)
+		}
+	}
+	plan.Keep = func() error { return portStore(p.deployment).Keep(p.deployment.Domain, q.App, choices) }
+	return plan, nil
+}
+
+// ForgetPorts implements platform.PortPlanner.
+func (p *Provider) ForgetPorts(app string) error {
+	return portStore(p.deployment).Forget(p.deployment.Domain, app)
+}
+
+func portStore(d platform.Deployment) hostport.Store { return hostport.Store{Dir: d.User.PortsDir} }
