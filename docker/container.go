@@ -177,9 +177,6 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	maps.Copy(o.Config.Labels, s.labels)
 	maps.Copy(o.Config.Labels, s.owner.labels())
 	maps.Copy(o.Config.Labels, m.Labels())
-	if ports := portsLabel(s.ports); ports != "" {
-		o.Config.Labels[labelPorts] = ports
-	}
 	o.Config.Labels[LabelRole], o.Config.Labels[LabelDeployment] = "machine", k.Domain
 	if m.SurgeOf != "" && s.runsImage() {
 		o.Config.Labels[labelSurgeOf] = m.SurgeOf
@@ -194,6 +191,7 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	}
 	for _, p := range s.ports {
 		o.Config.ExposedPorts[p.port] = struct{}{}
+		o.Config.Labels[labelPorts] += p.label()
 		host.PortBindings[p.port] = append(host.PortBindings[p.port], p.at)
 	}
 	if s.borrows {

@@ -80,15 +80,12 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 	return list
 }
 
-// portsLabel returns the value of labelPorts.
-func portsLabel(ports []published) string {
-	var items []string
-	for _, p := range ports {
-		if p.at.HostPort != "" {
-			items = append(items, fmt.Sprintf("%s:%s:%s", p.at.HostIP, p.at.HostPort, p.port))
-		}
+// label returns the item of a port in labelPorts; "" if the engine chooses it.
+func (p published) label() string {
+	if p.at.HostPort == "" {
+		return ""
 	}
-	return strings.Join(items, " ")
+	return fmt.Sprintf("%s:%s:%s ", p.at.HostIP, p.at.HostPort, p.port)
 }
 
 // assignPorts sets the ports of the host for a new machine. refused are those that the engine could not open.

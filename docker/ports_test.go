@@ -31,7 +31,7 @@ func TestStoppedMachineHoldsItsPort(t *testing.T) {
 	port, _ := publish("[::1]:8000:80")
 	labels := target.Key{Domain: "a", App: "shop", Scope: "/web"}.Labels()
 	maps.Copy(labels, Owner{ID: "1", User: "ann", Source: "/shop"}.labels())
-	labels[labelPorts] = portsLabel([]published{port})
+	labels[labelPorts] = port.label()
 	c := container.Summary{Labels: labels, State: container.StateExited}
 	got := holdersOf(c, target.Key{Domain: "b", App: "shop"}, Owner{ID: "2", Source: "/shop"})
 	if len(got) != 1 || got[0].PublishedPort != port.declared || got[0].Sibling ||

@@ -163,7 +163,8 @@ func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
 			"/"+machine.Name, other.Component))
 	}
 	for item := range strings.SplitSeq(s.publishedPorts(machine), ",") {
-		if port, err := model.ParsePublishedPort(strings.TrimSpace(item)); err == nil && port.Host != 0 {
+		port, err := model.ParsePublishedPort(strings.TrimSpace(item))
+		if err == nil && port.Host != 0 && port.HostLast == 0 {
 			report(machine, diag.Say("%s publishes port %s of its host, which only one container can have; write %s alone",
 				"/"+machine.Name, strconv.Itoa(int(port.Host)), strconv.Itoa(int(port.Machine))))
 			break

@@ -57,6 +57,7 @@ func TestScalingAcrossFiles(t *testing.T) {
 			files{"graph/VM/target.properties": "handler = docker\nmachine.ports = 81:80"},
 			"port 81", "",
 		},
+		{name: "range of ports", machine: "data.machine.ports: 8080-8179:80;"},
 		{name: "free port", machine: "data.machine.ports: 80;"},
 		{"above the minimum", "", files{r: scale("2 and", "1 and")}, "2 Web, more than the minimum", "2 and 6"},
 		{"above the maximum", "", files{r: scale("2 and 6", "1 and 1")}, "more than the maximum", ""},

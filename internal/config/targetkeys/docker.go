@@ -60,6 +60,7 @@ var Machine = []Key{
 	{
 		Name: "machine.ports", Type: List, Example: "8080:80",
 		Does: "Published ports, separated by commas: `HOST:MACHINE`, `0:MACHINE` for a free port, " +
+			"`FIRST-LAST:MACHINE` for the first free one of a range, " +
 			"`ADDRESS:HOST:MACHINE`. A cloud opens the port of the machine, unless the address is a loopback one.",
 	},
 	{
