@@ -62,7 +62,7 @@ func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (r
 	if f == nil || at.Span.Start > len(f.Text) {
 		return reason, false
 	}
-	before := f.Text[:at.Span.Start]
+	before := strings.TrimSpace(f.Text[:at.Span.Start])
 	return reason, strings.TrimRight(before, `"“”„«`) == before
 }
 

@@ -23,11 +23,15 @@ var names = map[rune]string{
 	'\u2028': "line separator", '\u2029': "paragraph separator", '\u0085': "next line",
 	'\v': "vertical tab", '\f': "form feed",
 	'“': "left double quotation mark", '”': "right double quotation mark", '„': "double low quotation mark",
+	'«': "left-pointing double angle quotation mark", '»': "right-pointing double angle quotation mark",
 }
 
 // Name returns the code point with its name, such as "U+00A0 (no-break space)".
 func (o Odd) Name(text string) string {
 	r, _ := utf8.DecodeRuneInString(text[o.Start:])
+	if o.Closes {
+		r, _ = utf8.DecodeLastRuneInString(text[:o.End])
+	}
 	if names[r] == "" {
 		return fmt.Sprintf("%U", r)
 	}
@@ -61,7 +65,8 @@ func firstSuspect(text string, at int) int {
 			next = text[at+1]
 		}
 		switch c := text[at]; {
-		case c == 0xC2 && (next == 0xA0 || next == 0xAD), c == 0xE2 && next <= 0x81, c == 0xE3 && next == 0x80, c == 0xE1 && next == 0x9A, c == 0xEF && next == 0xBB:
+		case c == 0xC2 && (next == 0xA0 || next == 0xAB || next == 0xAD), c == 0xE2 && next <= 0x81,
+			c == 0xE3 && next == 0x80, c == 0xE1 && next == 0x9A, c == 0xEF && next == 0xBB:
 			return at
 		}
 		for at++; at < len(text) && text[at] >= utf8.RuneSelf && !utf8.RuneStart(text[at]); at++ {
@@ -193,6 +198,7 @@ func eight(s string) uint64 {
 
 // oddsOfLine appends the odd characters of the line from start to end.
 func oddsOfLine(text string, start, end int, found []Odd) []Odd {
+	unpaired := false // a quote before at has no partner
 	for at := start; at < end; {
 		r, n := utf8.DecodeRuneInString(text[at:end])
 		next := at + n
@@ -205,6 +211,7 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 		case r == '"' || isQuote(r):
 			shut := closing(text[start:at], text[next:end], r)
 			if shut < 0 {
+				unpaired = true
 				break
 			}
 			if r != '"' {
@@ -214,6 +221,10 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 			r, n = utf8.DecodeRuneInString(text[shut:end])
 			if next = shut + n; r != '"' {
 				found = append(found, Odd{Start: shut, End: next, With: `"`, Closes: true})
+			}
+		case r == '«' && !unpaired && opensValue(text[start:at]):
+			if pair := guillemets(text[:end], at); pair != nil {
+				found, next = append(found, pair...), pair[1].End
 			}
 		case isBlank(r):
 			o := Odd{Start: at, End: next, With: " "}
@@ -227,6 +238,20 @@ func oddsOfLine(text string, start, end int, found []Odd) []Odd {
 		at = next
 	}
 	return found
+}
+
+// guillemets returns the French quotes that begin at an offset of the last line of a text; nil unless they enclose a
+// whole value without other quotes. The spaces that French typography puts inside of them count as a part of them.
+func guillemets(text string, at int) []Odd {
+	value, after, closed := strings.Cut(text[at+len("«"):], "»")
+	if !closed || !closesValue(after) || strings.ContainsAny(value, `"“”„‟«`) {
+		return nil
+	}
+	blank := func(r rune) bool { return r == ' ' || isBlank(r) }
+	end := len(text) - len(after)
+	first := end - len("»") - len(strings.TrimLeftFunc(value, blank))
+	last := first + len(strings.TrimFunc(value, blank))
+	return []Odd{{Start: at, End: first, With: `"`}, {Start: last, End: end, With: `"`, Closes: true}}
 }
 
 // closing finds the quote that closes the one between two texts, as an offset in the second; -1 if there is none. Two

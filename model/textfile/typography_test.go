@@ -16,6 +16,10 @@ func TestOdds(t *testing.T) {
 		"\u00a0\u00a0ser\u200bver {\n":     "  server {\n",
 		"x\n\uFEFFy ser\u00advice":         "x\ny service",
 		"# l’été\u00a0!\na: b;":            "# l’été\u00a0!\na: b;",
+		"name: «web»;":                     `name: "web";`,
+		"name: «\u00a0a b »\u202f;":        `name: "a b";`,
+		"data.x: «a» et «b»;":              "data.x: «a» et «b»;",
+		`data.x: "a: «b», c";`:             `data.x: "a: «b», c";`,
 		"port: “8001”;":                    `port: "8001";`,
 		"port: „8001“ ; # “a”":             `port: "8001" ; # “a”`,
 		"port: “8001\";":                   `port: "8001";`,
@@ -58,7 +62,10 @@ func TestPlain(t *testing.T) {
 
 // Level keeps the length of a text. Without fillers, the result is the same as that of Straighten.
 func FuzzLevel(f *testing.F) {
-	for _, s := range []string{"a\u00a0: “b”;\n", "# \u00a0\n\uFEFFx", "x: \"a” “b\";", "x: “a\"b”;", "\xe2\x80", "a: “", "\u200b\"", "# a\rb;\r\r\u00a0;"} {
+	for _, s := range []string{
+		"x: « a », «»;", "x: “a, «b»;",
+		"a\u00a0: “b”;\n", "# \u00a0\n\uFEFFx", "x: \"a” “b\";", "x: “a\"b”;", "\xe2\x80", "a: “", "\u200b\"", "# a\rb;\r\r\u00a0;",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
