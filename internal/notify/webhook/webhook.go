@@ -101,17 +101,25 @@ func (h Hook) post(ctx context.Context, m Message, backoff time.Duration) (time.
 	return 0, err
 }
 
-// body returns the JSON of a message. It has only the field text, because Google Chat refuses unknown ones with 400.
+// body returns the JSON of a message. Most get only the field text, because Google Chat refuses unknown ones with 400.
 func (h Hook) body(m Message) []byte {
 	text := m.Text
 	if h.Escape {
 		text = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(text)
 	}
-	if len(text) > maxText {
-		text = strings.ToValidUTF8(text[:maxText], "") + "…"
+	fields := object{"text": shortened(text)}
+	if h.isWorkflow() { // text stays for workflows that users have built on it
+		fields["type"], fields["attachments"] = "message", cards(shortened(m.Text))
 	}
-	body, _ := json.Marshal(map[string]string{"text": text}) // any string can be encoded
+	body, _ := json.Marshal(fields) // any string can be encoded
 	return body
+}
+
+func shortened(text string) string {
+	if len(text) > maxText {
+		return strings.ToValidUTF8(text[:maxText], "") + "…"
+	}
+	return text
 }
 
 // retryAfter returns the delay of a Retry-After header, which has seconds or a date; 0 for other texts.
