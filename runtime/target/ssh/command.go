@@ -21,6 +21,10 @@ const staysAccount = `{ [ -O / ] || [ -f "$HOME/.roboconf/lease" ]; }`
 // passwordEnd is the line of the input after the password of sudo.
 const passwordEnd = "end-of-password"
 
+// readAhead is how many bytes after the password may get lost. sudo-rs 0.2.5 of Debian 13 reads it through the buffer
+// of Rust's standard input, which has 8 KiB.
+const readAhead = 8 << 10
+
 // asRoot runs a script as root if the account may do that, because recipes install packages. The first argument of the
 // script's command is followed by the address of the host: the third word of SSH_CONNECTION (ssh(1)).
 //
@@ -40,7 +44,7 @@ exec "$@"`
 // call returns the command that runs a command of a script on a host, and the text that its input must begin with.
 func (s settings) call(script, command string, arguments ...string) (line, prefix string) {
 	if s.password != "" {
-		prefix = s.password + "\n" + passwordEnd + "\n"
+		prefix = s.password + "\n" + strings.Repeat(" ", readAhead) + "\n" + passwordEnd + "\n"
 	}
 	words := []string{"sh", "-c", asRoot, "sh", strconv.FormatBool(prefix != ""), script, command}
 	return shellword.Remote(append(words, arguments...)...), prefix
