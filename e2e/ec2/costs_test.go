@@ -44,6 +44,14 @@ func TestPrices(t *testing.T) {
 	wants(t, err, target.Credentials, "servicequotas:GetServiceQuota")
 }
 
+func TestAQuotaWithoutAValueIsUnknown(t *testing.T) {
+	t.Parallel()
+	got, err := newHandler(t).Usages(t.Context(), newAccount(t, set{"VCPUs": -1}).with())
+	if err == nil || !strings.Contains(err.Error(), "not available") {
+		t.Errorf("%+v, %v", got, err)
+	}
+}
+
 func TestQuotaOfSpotMachines(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t, set{"VCPUs": 6, "Spot": 10})

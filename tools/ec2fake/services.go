@@ -50,6 +50,9 @@ func (a *account) quota(body []byte) (string, error) {
 		return "", &jsonRefusal{"IllegalArgumentException", string(body)}
 	}
 	value := map[string]int{"L-1216C47A": a.VCPUs, "L-34B43A08": a.Spot}[in.QuotaCode]
+	if value < 0 {
+		return `{"Quota":{"ErrorReason":{"ErrorCode":"DEPENDENCY_SERVICE_ERROR","ErrorMessage":"not available"}}}`, nil
+	}
 	arn := "arn:aws:servicequotas:eu-west-1:000000000001:ec2/" + in.QuotaCode
 	return fmt.Sprintf(`{"Quota":{"QuotaCode":%q,"QuotaArn":%q,"Value":%d.0}}`, in.QuotaCode, arn, value), nil
 }

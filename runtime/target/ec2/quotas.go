@@ -87,11 +87,18 @@ func isSpot(i types.Instance) bool { return i.InstanceLifecycle == types.Instanc
 func (c *session) quota(ctx context.Context, code string) (most int, name string, err error) {
 	var out struct {
 		Quota struct {
-			Value    float64
-			QuotaArn string
+			Value       *float64 // missing after an error (API reference, ServiceQuota)
+			ErrorReason struct{ ErrorCode, ErrorMessage string }
+			QuotaArn    string
 		}
 	}
 	s := service{"Service Quotas", "servicequotas", "servicequotas", "ServiceQuotasV20190624", c.region}
 	err = c.ask(ctx, s, "GetServiceQuota", map[string]string{"ServiceCode": "ec2", "QuotaCode": code}, &out)
-	return int(out.Quota.Value), out.Quota.QuotaArn, err
+	if err != nil {
+		return 0, "", err
+	}
+	if reason := out.Quota.ErrorReason; out.Quota.Value == nil {
+		return 0, "", i18n.Errorf("the quota %s has no value: %s", code, cmp.Or(reason.ErrorMessage, reason.ErrorCode, "?"))
+	}
+	return int(*out.Quota.Value), out.Quota.QuotaArn, nil
 }
