@@ -26,7 +26,10 @@ require memory '[0-9]+[KMG]' 'a size such as 128M'
 if [[ -d $folder/data ]]; then
 	# mariadb-install-db and mariadb-upgrade write this file. Its name begins with mysql or mariadb.
 	found=$(grep -Eohs '^[0-9]+\.[0-9]+' "$folder"/data/*_upgrade_info | tail -n 1) || found=unknown
-	same_version MariaDB "$folder/data" "$found" "$(mariadbd --version | sed -E 's/.* Ver ([0-9]+\.[0-9]+).*/\1/')"
+	version=$(mariadbd --version | sed -E 's/.* Ver ([0-9]+\.[0-9]+).*/\1/')
+	same_version MariaDB "$folder/data" "$found" "$version" "$(how_to_move mariadb "$version")"
+else
+	require_backup mariadb ibdata1
 fi
 own_folder mysql "$folder"
 if [[ ! -d $folder/data ]]; then

@@ -7,7 +7,11 @@ source "${0%/*}/lib/base.sh"
 source "${0%/*}/lib/binding.sh"
 source "${0%/*}/lib/backups.sh"
 
-version=15
+# The version is that of the data if the machine has it, as after an upgrade of its system, and otherwise the newest.
+version=$(cat "$folder/data/PG_VERSION" 2>/dev/null) || true
+if [[ ! -x /usr/lib/postgresql/$version/bin/postgres ]]; then
+	version=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | cut -d / -f 5 | sort -V | tail -n 1)
+fi
 export PATH=/usr/lib/postgresql/$version/bin:$PATH LC_ALL=C.UTF-8
 export PGDATA=$folder/data PGHOST=$folder PGPORT=$port PGUSER=postgres PGDATABASE=postgres
 # These win over what an owner sets for its database. A statement that fails is not logged, because of passwords.
