@@ -52,7 +52,7 @@ func (e *Engine) sharesFiles(ctx context.Context) error {
 func (e *Engine) grounded(ctx context.Context, i Image, old bool, progress Progress) error {
 	bare, err := e.borrows(ctx, i.Tag)
 	if err == nil && bare && old {
-		if _, err = e.Renew(ctx, i, progress); err == nil {
+		if _, err = e.prepare(ctx, i, progress, true); err == nil {
 			bare, err = e.borrows(ctx, i.Tag)
 		}
 	}

@@ -15,10 +15,12 @@ import (
 	"github.com/containerd/errdefs"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 )
 
-// Fallback describes an image that replaces an official one where no registry answers: Base with Debian packages.
+// Fallback describes an image that replaces an official one where no registry answers: a base with Debian packages.
 type Fallback struct {
+	Debian   debian.Release
 	Packages []string // the runtime first
 	// Script runs in sh after the installation. The last line of its output says what the image has.
 	Script string
@@ -32,24 +34,38 @@ type Fallback struct {
 // labelFallback is the last line of Fallback.Script.
 const labelFallback = "rbc.fallback"
 
-// PrepareFallback makes the image of a fallback unless the engine has it. It returns its name, and what it has.
-func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
-	base := Base()
+// on returns its image on a base.
+func (f Fallback) on(base Image) Image {
 	i := base.With(append([]string{"ca-certificates"}, f.Packages...))
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", base.Tag, i.Packages, f.Script, f.Env))
 	first := strings.ReplaceAll(append(slices.Clip(f.Packages), "debian")[0], "+", "x")
 	i.Tag, i.fallback = fmt.Sprintf("roboconf/fallback:%.60s-%x", first, sum[:4]), &f
-	if _, err := e.Prepare(ctx, i, progress); err != nil {
+	return i
+}
+
+// PrepareFallback makes the image of a fallback unless the engine has it. It returns its name, and what it has.
+func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
+	base := BaseOf(f.Debian)
+	i := f.on(base)
+	if name, err = e.Existing(ctx, i); err != nil {
 		return "", "", err
 	}
-	found, err := e.api.ImageInspect(ctx, i.Tag)
+	// A substitute serves until the engine has the official image, because the caller has just found no registry.
+	official, err := e.Has(ctx, base.On.Tag)
+	if err == nil && (name == "" || official) {
+		name, err = e.Prepare(ctx, i, progress)
+	}
 	if err != nil {
-		return "", "", i18n.Errorf("inspect the image %s: %w", i.Tag, err)
+		return "", "", err
+	}
+	found, err := e.api.ImageInspect(ctx, name)
+	if err != nil {
+		return "", "", i18n.Errorf("inspect the image %s: %w", name, err)
 	}
 	if found.Config != nil {
 		has = found.Config.Labels[labelFallback]
 	}
-	return i.Tag, has, nil
+	return name, has, nil
 }
 
 // usualDebian mends a base that is made of the packages of this host: it lacks /usr/local, and has the certificate

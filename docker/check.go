@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 )
 
 // checked returns a function that writes the archive of fill, and fails before its end if it lacks essential programs.
@@ -35,32 +36,45 @@ func checked(fill func(to io.Writer) error) func(to io.Writer) error {
 // Check runs a container of a Debian image, and returns [hostimage.ErrIncomplete] if it lacks essential programs.
 // Earlier releases kept such images.
 func (e *Engine) Check(ctx context.Context, tag string) error {
-	var missing strings.Builder
+	_, err := e.check(ctx, tag)
+	return err
+}
+
+// check is Check, and also returns the system of the image.
+func (e *Engine) check(ctx context.Context, tag string) (debian.System, error) {
+	var missing, release strings.Builder
 	c, err := e.openContainer(ctx, "", tag, nil, "host")
 	if err == nil {
 		script := "for p in " + strings.Join(hostimage.Essential, " ") + "; do command -v $p >/dev/null || echo $p; done"
-		err = errors.Join(c.run(ctx, nil, script, &missing), c.close(ctx))
+		err = errors.Join(c.run(ctx, nil, script, &missing),
+			c.run(ctx, nil, "cat /etc/os-release || true", &release), c.close(ctx))
 	}
 	if err == nil && missing.Len() > 0 {
 		err = i18n.Errorf("%w: %s", hostimage.ErrIncomplete, strings.Join(strings.Fields(missing.String()), ", "))
 	}
 	if err != nil {
-		return i18n.Errorf("check the image %s: %w; after roboconf image remove %[1]s, it is built again", tag, err)
+		err = i18n.Errorf("check the image %s: %w; after roboconf image remove %[1]s, it is built again", tag, err)
 	}
-	return nil
+	return debian.ParseSystem(release.String()), err
 }
 
-// repair builds an image of Roboconf again if it lacks essential programs.
+// repair builds an image of Roboconf again if it lacks essential programs, or is a base that an earlier release made
+// of a host with another system.
 func (e *Engine) repair(ctx context.Context, i Image, progress Progress) error {
 	if !i.ofHost() || !strings.HasPrefix(i.Tag, "roboconf/") { // other images belong to the user
 		return nil
 	}
-	broken := e.Check(ctx, i.Tag)
+	has, broken := e.check(ctx, i.Tag)
+	if i.IsBase() && has.ID != "" && has != i.System() {
+		progress.say("building %s again, because it has %s", i.Tag, has.String())
+		_, err := e.prepare(ctx, i, progress, true)
+		return err
+	}
 	if !errors.Is(broken, hostimage.ErrIncomplete) {
 		return broken
 	}
 	progress.say("building %s again, because it lacks essential programs", i.Tag)
-	if _, err := e.Renew(ctx, i, progress); err != nil {
+	if _, err := e.prepare(ctx, i, progress, true); err != nil {
 		return i18n.Errorf("%w; %w", broken, err)
 	}
 	return nil

@@ -10,21 +10,20 @@ import (
 
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 )
 
 // ErrNoClean means that this host cannot build a base image from nothing.
 var ErrNoClean = i18n.Errorf("a clean base needs root and mmdebstrap (Debian: apt install mmdebstrap)")
 
-// CleanBase builds Base again from the mirrors of the distribution, without any file or setting of this host.
+// CleanBase builds a base again from the mirrors of the distribution, without any file or setting of this host.
 // Machines that are created later use it.
-func (e *Engine) CleanBase(ctx context.Context, progress Progress) error {
+func (e *Engine) CleanBase(ctx context.Context, r debian.Release, progress Progress) error {
 	tool, err := exec.LookPath("mmdebstrap")
 	if err != nil || os.Getuid() != 0 {
 		return ErrNoClean
 	}
-	base := Base()
-	_, suite, _ := strings.Cut(slim, ":")
-	suite, _, _ = strings.Cut(suite, "-")
+	base, suite := BaseOf(r), r.Codename()
 	progress.say("building %s from the mirrors of Debian %s", base.Tag, suite)
 	return e.importImage(ctx, base, imageChanges("base", base.Packages), checked(func(to io.Writer) error {
 		var complaints bytes.Buffer

@@ -40,14 +40,15 @@ type Engine struct {
 	// Zero means a minute.
 	StartLimit time.Duration
 
-	api     *client.Client
-	host    string
-	leaving sync.Mutex // see remove
-	files   sync.Once  // see shows, renames
-	shown   bool
-	others  bool
-	making  sync.Map // tags of images that are being built, with a channel that is closed afterwards
-	pulling sync.Map // images whose failed pull was reported; further attempts are not reported
+	api         *client.Client
+	host        string
+	leaving     sync.Mutex // see remove
+	files       sync.Once  // see shows, renames
+	shown       bool
+	others      bool
+	making      sync.Map // tags of images that are being built, with a channel that is closed afterwards
+	pulling     sync.Map // images whose failed pull was reported; further attempts are not reported
+	failedPulls sync.Map // *failedPull by the name of the image
 }
 
 // ErrNoEngine means that no engine was found at the usual addresses, ErrPermission that this user may not use it.

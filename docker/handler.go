@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -174,10 +175,7 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		imageID: r.Text(model.DockerImageID), mounts: parseMounts(r),
 		hostname: r.Text(model.DockerHostname), aliases: r.List(model.DockerAliases), labels: r.Family(keyLabel),
 	}
-	s.image = MachineImage(r.Text(keyImage), r.List(keyPackages))
-	if name := r.Text(keyImage); r.Bool(keyGenerate) && name != "" {
-		s.image = generated(name).With(r.List(keyPackages))
-	}
+	s.image = readImage(r)
 	for key, text := range targetkeys.Refusals(Name, properties) {
 		r.Wrong(key, text)
 	}
@@ -196,6 +194,17 @@ func (h *Handler) read(properties map[string]string) (settings, *target.Reader) 
 		_ = setOption(&s.options, name, value) // the same
 	}
 	return s, r
+}
+
+func readImage(r *target.Reader) Image {
+	name, packages, generate := r.Text(keyImage), r.List(keyPackages), r.Bool(keyGenerate)
+	switch base := BaseOf(debian.Numbered(r.Text(debian.Key))); {
+	case name == "":
+		return base.With(packages)
+	case generate:
+		return generated(name, base).With(packages)
+	}
+	return MachineImage(name, packages)
 }
 
 // ImageOf returns the image for a machine with these properties.

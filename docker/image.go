@@ -18,6 +18,7 @@ import (
 
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 )
 
 // Image describes the image of a machine and how to get it.
@@ -31,29 +32,21 @@ type Image struct {
 	// On is the image on which Packages are installed; nil for none.
 	On *Image
 
-	fallback *Fallback // set for the image of one
-}
-
-// slim is the small Debian image in registries.
-const slim = "debian:bookworm-slim"
-
-// Base returns the default image of machines.
-func Base() Image {
-	return Image{Tag: "roboconf/base:2", Packages: hostimage.Minimal, On: &Image{Tag: slim, Pull: slim}}
+	fallback *Fallback     // set for the image of one
+	system   debian.System // see System
 }
 
 // MachineImage returns the image for a machine: the named image or Base, with additional Debian packages. The order
 // of the packages does not matter.
 func MachineImage(name string, packages []string) Image {
-	if name == "" || name == slim { // Base contains the same and what recipes need
+	if name == "" || name == debian.Bookworm.Image() { // Base contains the same and what recipes need
 		return Base().With(packages)
 	}
 	return Image{Tag: name, Pull: name}.With(packages)
 }
 
 // generated returns an image that is built if the engine has none with that name.
-func generated(name string) Image {
-	base := Base()
+func generated(name string, base Image) Image {
 	return Image{Tag: name, Packages: base.Packages, On: &base}
 }
 
@@ -64,7 +57,10 @@ func (i Image) With(packages []string) Image {
 		return i
 	}
 	name := strings.Join(packages, "_") // "_" does not occur in package names
-	if i.Tag != Base().Tag || len(name) > 100 || strings.Contains(name, "+") {
+	if i.IsBase() && i.Tag != Base().Tag {
+		name = i.system.ID + "-" + i.system.Version + "__" + name
+	}
+	if !i.IsBase() || len(name) > 100 || strings.Contains(name, "+") {
 		sum := sha256.Sum256([]byte(i.Tag + " " + name))
 		name = fmt.Sprintf("%.60s_%x", strings.ReplaceAll(name, "+", "x"), sum[:6])
 	}
@@ -90,15 +86,15 @@ func (p Progress) say(format i18n.Text, args ...any) {
 
 // Prepare makes an image available and returns its name. It uses the first option that works: the existing image; the
 // base image with its packages installed; a pulled image; an image made of this host's Debian packages; an image that
-// uses the programs of this host. If another program is building the same image, it waits for the result. Cancelling
-// the context leaves nothing behind.
+// uses the programs of this host. The last two have another name if this host has another system. If another program
+// is building the same image, it waits for the result. Cancelling the context leaves nothing behind.
 func (e *Engine) Prepare(ctx context.Context, i Image, progress Progress) (string, error) {
-	return e.prepare(ctx, i, progress, false)
+	return e.prepareOrSubstitute(ctx, i, progress, false)
 }
 
 // Renew builds an image again. Existing machines keep the old one.
 func (e *Engine) Renew(ctx context.Context, i Image, progress Progress) (string, error) {
-	return e.prepare(ctx, i, progress, true)
+	return e.prepareOrSubstitute(ctx, i, progress, true)
 }
 
 func (e *Engine) prepare(ctx context.Context, i Image, progress Progress, again bool) (string, error) {
@@ -181,6 +177,12 @@ func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 	if first == nil || errors.Is(first, errBusy) || ctx.Err() != nil || !i.ofHost() || i.fallback != nil {
 		return first
 	}
+	if _, differs := i.substitute(hostSystem()); differs {
+		return first
+	}
+	if i.On != nil || i.Pull != "" {
+		progress.say("%v", first)
+	}
 	err := e.importHost(ctx, i, progress)
 	if errors.Is(err, hostimage.ErrNoDebian) {
 		err = e.ImportFrame(ctx, i, progress)
@@ -193,14 +195,16 @@ func (e *Engine) make(ctx context.Context, i Image, progress Progress) error {
 
 // fetch gets an image from a registry, or installs packages from mirrors.
 func (e *Engine) fetch(ctx context.Context, i Image, progress Progress) error {
-	if i.On == nil {
+	if i.On == nil && i.Pull != "" && i.system.ID != "" {
+		return e.pullOfficial(ctx, i, progress)
+	} else if i.On == nil {
 		return e.pull(ctx, i, progress)
 	}
 	old, err := e.Has(ctx, i.On.Tag)
 	if err != nil {
 		return err
 	}
-	from, err := e.Prepare(ctx, *i.On, progress)
+	from, err := e.prepare(ctx, *i.On, progress, false)
 	if err == nil {
 		err = e.grounded(ctx, *i.On, old, progress)
 	}
@@ -224,11 +228,7 @@ func (i Image) Foreign() string {
 // ofHost reports whether the image can be made of packages of this host. It cannot if the user chose another base
 // image.
 func (i Image) ofHost() bool {
-	ground := i
-	for ground.On != nil {
-		ground = *ground.On
-	}
-	return len(i.Packages) > 0 && (i.On == nil || ground.Tag == slim)
+	return len(i.Packages) > 0 && (i.On == nil || i.System().ID != "")
 }
 
 // allPackages returns the packages of the image and of those on which it is built.
@@ -323,7 +323,7 @@ func (e *Engine) importHost(ctx context.Context, i Image, progress Progress) err
 		progress.say("%s are missing in it, because this host does not have them", strings.Join(missing, ", "))
 	}
 	role := "base"
-	if i.On != nil && i.Tag != Base().Tag {
+	if i.On != nil && !i.IsBase() {
 		role = "machine"
 		progress.say("files that are created only during an installation, such as an empty database, are missing in it")
 	}

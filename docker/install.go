@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/docker/aptconfig"
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 )
 
 // install creates an image by installing packages on another one.
@@ -83,7 +84,11 @@ func (w *buildContainer) install(ctx context.Context, i Image, changes []string,
 	}
 	err = w.run(ctx, env, script, out)
 	if _, failed := errors.AsType[exitError](err); failed {
-		return i18n.Errorf("install %s: %w", strings.Join(i.Packages, ", "), out.trouble(err))
+		err = out.trouble(err)
+		if r, known := i.System().Release(); known && len(r.Lacks(i.Packages)) > 0 && !errors.Is(err, ErrUnreachable) {
+			err = i18n.Errorf("%s does not have %s; choose another release with %s, or run: roboconf packages upgrade",
+				r.String(), strings.Join(r.Lacks(i.Packages), ", "), debian.Key)
+		}
 	}
 	if err != nil {
 		return i18n.Errorf("install %s: %w", strings.Join(i.Packages, ", "), err)

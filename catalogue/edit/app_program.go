@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/cron"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/textfile"
@@ -47,6 +48,7 @@ type program struct {
 	port      uint16
 	secrets   []string
 	generated generated
+	debian    debian.Release // of its generated Dockerfile
 }
 
 func (p *program) component(process string) string { return p.Name + camel(process) }
@@ -70,7 +72,7 @@ func (p *program) place(at detect.Place) string {
 
 // readProgram reads the source of an application, and chooses its form.
 func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) {
-	p = &program{App: a, former: d.formOf(a.Name)}
+	p = &program{App: a, former: d.formOf(a.Name), debian: d.debian()}
 	p.Cron = map[string]string{}
 	maps.Copy(p.Cron, a.Cron)
 	for name, component := range d.processesOf(p.Name) {
@@ -87,6 +89,7 @@ func (d *Draft) readProgram(ctx context.Context, a App) (p *program, err error) 
 			return nil, err
 		}
 		p.Start, p.Program = cmp.Or(p.Start, last.Start), cmp.Or(p.Program, last.Program)
+		p.debian = detect.DebianOf(joined(last.Dockerfile))
 	}
 	if p.hasFile(procfile) {
 		p.processes, err = readProcfile(p.fsys, p.Source)
@@ -139,7 +142,7 @@ func (d *Draft) describe(ctx context.Context, p *program) {
 			names = append(names, f.Name)
 		}
 	}
-	p.project = detect.NewProject(p.fsys, names, detect.Choices{Start: p.Start, App: p.Program})
+	p.project = detect.NewProject(p.fsys, names, detect.Choices{Start: p.Start, App: p.Program, Debian: p.debian})
 	if err == nil {
 		p.description, err = detect.Describe(all.Languages(), p.project)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/properties"
@@ -47,8 +48,20 @@ func (d *Draft) generalMachine() (string, error) {
 	}
 	name := d.freeType("Machine")
 	id := model.TargetID(identifier(d.Model().App.Descriptor.Name + "-" + name))
-	d.create(path.Join("graph", name, "target.properties"), "id = "+id+"\nname = Containers\nhandler = docker\n")
+	d.create(path.Join("graph", name, "target.properties"),
+		"id = "+id+"\nname = Containers\nhandler = docker\n"+d.debian().Line())
 	return name, d.declare("# What the machines of packages have in common.\n%s {\n\tinstaller: target;\n}\n", name)
+}
+
+// debian returns the newest release that a type of machines names, so that an application keeps its release.
+func (d *Draft) debian() (r debian.Release) {
+	for _, c := range d.graph().Components() {
+		if d.graph().IsMachine(c) {
+			target := properties.Parse(d.text(path.Join("graph", c.Name, "target.properties")))
+			r = max(r, debian.Numbered(target.Value(debian.Key)))
+		}
+	}
+	return r
 }
 
 // special reports whether the target of a machine type has what other machines must not share.

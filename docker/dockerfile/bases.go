@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/roboconf/workbench/model/debian"
 )
 
 // Base is an image that a Dockerfile reads.
@@ -15,17 +17,20 @@ type Base struct {
 	Image string
 	// Fallback has the Debian packages of a comment "# fallback: PACKAGES" directly above a FROM; nil without one.
 	Fallback []string
+	// Debian is the release of the fallback, as in "# fallback on Debian 13: PACKAGES".
+	Debian debian.Release
 }
 
 // fallbackComment has names of packages as in the Debian Policy Manual, 5.6.1.
-var fallbackComment = regexp.MustCompile(`^#\s*fallback:((?:\s*[a-z0-9][a-z0-9+.-]+)*)$`)
+var fallbackComment = regexp.MustCompile(`^#\s*fallback(?: on Debian (1[23]))?:((?:\s*[a-z0-9][a-z0-9+.-]+)*)$`)
 
 // Bases returns the images that FROM, COPY --from and RUN --mount name, without stages and scratch.
 func Bases(text string, args map[string]string) (list []Base) {
 	lines, values, stages := strings.Split(text, "\n"), map[string]string{}, []string{"scratch"}
-	add := func(line int, image string, fallback []string) {
+	add := func(line int, image string, b Base) {
 		if !slices.Contains(stages, strings.ToLower(image)) {
-			list = append(list, Base{line, image, fallback})
+			b.Line, b.Image = line, image
+			list = append(list, b)
 		}
 	}
 	count := 0
@@ -47,7 +52,7 @@ func Bases(text string, args map[string]string) (list []Base) {
 			for _, option := range strings.Split(strings.Join(i.Flags, ","), ",") {
 				option = strings.TrimPrefix(strings.TrimPrefix(option, "--mount="), "--")
 				if image, is := strings.CutPrefix(option, "from="); is {
-					add(i.Line, image, nil)
+					add(i.Line, image, Base{})
 				}
 			}
 		}
@@ -64,15 +69,15 @@ func expand(text string, values map[string]string) string {
 	})
 }
 
-func fallbackAbove(lines []string, line int) []string {
+func fallbackAbove(lines []string, line int) Base {
 	if line < 2 {
-		return nil
+		return Base{}
 	}
 	found := fallbackComment.FindStringSubmatch(strings.TrimSpace(strings.TrimPrefix(lines[line-2], "\ufeff")))
 	if found == nil {
-		return nil
+		return Base{}
 	}
-	return append([]string{}, strings.Fields(found[1])...)
+	return Base{Fallback: append([]string{}, strings.Fields(found[2])...), Debian: debian.Numbered(found[1])}
 }
 
 // MayDownload reports whether an ADD may take something from the network, which a builder asks for at each build.

@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+
+	"github.com/roboconf/workbench/model/debian"
 )
 
 func TestPrefixRuns(t *testing.T) {
@@ -36,16 +38,23 @@ func TestBases(t *testing.T) {
 		"# fallback:\nFROM debian\nCOPY --from=build a b\nCOPY --from=0 a b\nCOPY --from=uv:1 a b\n" +
 		"RUN --mount=from=tools,target=/t x\n# fallback: Not this, because it is prose\nFROM node:$W\nFROM build\nFROM scratch\n"
 	want := []Base{
-		{4, "python:3.1-2", []string{"python3", "g++"}},
-		{6, "debian", []string{}},
-		{9, "uv:1", nil},
-		{10, "tools", nil},
-		{12, "node:${W}", nil},
+		{4, "python:3.1-2", []string{"python3", "g++"}, debian.Bookworm},
+		{6, "debian", []string{}, debian.Bookworm},
+		{9, "uv:1", nil, debian.Bookworm},
+		{10, "tools", nil, debian.Bookworm},
+		{12, "node:${W}", nil, debian.Bookworm},
 	}
 	if got := Bases(text, map[string]string{"X": "2"}); !reflect.DeepEqual(got, want) {
 		t.Errorf("%#v", got)
 	}
 	if got := Parse(WithBases(text, map[int]string{4: "other"}))[2]; !slices.Equal(got.Args, []string{"other", "AS", "Build"}) {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestAFallbackNamesItsRelease(t *testing.T) {
+	b := Bases("# fallback on Debian 13: python3\nFROM python\n", nil)[0]
+	if b.Debian != debian.Trixie || len(b.Fallback) != 1 {
+		t.Errorf("%+v", b)
 	}
 }

@@ -26,7 +26,7 @@ import (
 // What every account has.
 const (
 	Region = "eu-west-1"
-	Image  = "ami-00000000000000001" // the latest of Debian 12 for amd64
+	Image  = "ami-00000000000000001" // the latest of Debian 13 for amd64
 )
 
 // Account is an account that only one test uses.

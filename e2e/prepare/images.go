@@ -13,13 +13,14 @@ import (
 	"github.com/roboconf/workbench/docker/hostimage"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/samples"
 )
 
 // images returns the images of the tests that are not skipped for a missing need. Tests whose subject is to build an
 // image make their own, and so does each deployment for its broker sidecar.
 func images(ctx context.Context, missing []string) ([]docker.Image, error) {
-	list := []docker.Image{docker.Base(), hosttest.HostImage()}
+	list := []docker.Image{docker.Base(), docker.BaseOf(debian.Newest), hosttest.HostImage()}
 	packages := map[string][]string{}
 	for _, s := range samples.All() {
 		var err error
@@ -36,9 +37,10 @@ func images(ctx context.Context, missing []string) ([]docker.Image, error) {
 		list = append(list, more...)
 	}
 	for _, added := range addedImages {
-		list = append(list, docker.MachineImage("", added))
+		list = append(list, docker.BaseOf(debian.Newest).With(added))
 	}
 	list = append(list, hosttest.HostImage(packages["lamp"]...), hosttest.HostImage(packages["iot"]...))
+	list = append(list, docker.MachineImage("", []string{"nginx"})) // of TestMarketLosesNoRequest
 	list = append(list, hosttest.CloudImage(packages["lamp"]...))
 	if !slices.Contains(missing, e2e.Cgroups.Name) {
 		list = append(list, hosttest.HostImage("systemd", "sudo"), hosttest.HostImage(hosttest.ShopPackages()...))
@@ -101,8 +103,9 @@ func prepareImage(ctx context.Context, out io.Writer, engine *docker.Engine, i d
 		build = engine.Renew
 	}
 	fmt.Fprintln(out, "building", i.Tag)
-	if _, err := build(ctx, i, nil); err != nil {
+	tag, err := build(ctx, i, nil)
+	if err != nil {
 		return err
 	}
-	return engine.Check(ctx, i.Tag)
+	return engine.Check(ctx, tag)
 }

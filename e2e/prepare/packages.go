@@ -16,7 +16,7 @@ import (
 // testedPackages are the most used ones. Each has a script packages_builtin_NAME.txtar in e2e/cli.
 var testedPackages = []string{"base", "postgresql", "app", "haproxy", "rabbitmq"}
 
-// addedImages are the Debian packages of the other machines in TestDjango and TestMarketLosesNoRequest.
+// addedImages are the Debian packages of the other machines in TestDjango.
 var addedImages = [][]string{
 	{"gunicorn", "python3", "python3-dj-database-url", "python3-django", "python3-django-redis", "python3-mysqldb", "python3-psycopg2"},
 	{ // the balancer, with the release job
@@ -24,7 +24,6 @@ var addedImages = [][]string{
 		"python3-mysqldb", "python3-psycopg2",
 	},
 	{"mariadb-client", "mariadb-server-core", "tzdata"},
-	{"nginx"},
 	{"redis-server"},
 }
 

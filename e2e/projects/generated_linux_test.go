@@ -132,7 +132,7 @@ def index() -> str:
 	online := slices.Clone(p.environ)
 	out := p.checkEdits("app.py", "requirements.txt", pages,
 		"PIP_INDEX_URL="+noMirror, "PIP_EXTRA_INDEX_URL="+noMirror, "PIP_RETRIES=0")
-	p.expect(out, "built on Debian 12 with python3")
+	p.expect(out, "built on Debian 13 with python3")
 	p.checkExec()
 
 	p.environ = online
@@ -248,7 +248,7 @@ func main() {
 func (p *project) hostGo() string {
 	tag := filepath.Base(p.dir) + "-base"
 	cmd := p.command("docker", "build", "--tag", tag, "--file=-", strings.TrimSpace(p.run("go", "env", "GOROOT")))
-	cmd.Stdin = strings.NewReader("FROM debian:bookworm-slim\nCOPY . /usr/local/go\nENV PATH=/usr/local/go/bin:$PATH\n")
+	cmd.Stdin = strings.NewReader("FROM debian:trixie-slim\nCOPY . /usr/local/go\nENV PATH=/usr/local/go/bin:$PATH\n")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		p.t.Fatalf("%v\n%s", err, out)
 	}

@@ -150,7 +150,7 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 			like.Environment[name] = new(value(variables[name]))
 		}
 		if need.Schema != "" {
-			text, err := need.SchemaDockerfile()
+			text, err := need.SchemaDockerfile(c.program.Project.Debian)
 			if err != nil {
 				return err
 			}

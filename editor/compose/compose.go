@@ -18,6 +18,7 @@ import (
 
 	"github.com/compose-spec/compose-go/v2/types"
 
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/source"
 )
@@ -46,6 +47,8 @@ type Source struct {
 	Shared bool
 	// Balancer is the one for the web process of the program.
 	Balancer Balancer
+	// Debian is the release of the machines that run recipes.
+	Debian debian.Release
 }
 
 // withFolders returns the source with absolute folders. dir is that of the first file.

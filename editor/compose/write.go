@@ -24,6 +24,9 @@ const (
 		"id = %s\nname = Containers\nhandler = docker\n"
 )
 
+// TargetFile is the file that describes all machines.
+const TargetFile = "graph/" + machineComponent + "/target.properties"
+
 func (c *conversion) file(name, text string) {
 	c.app.Files = append(c.app.Files, source.File{Name: name, Text: text})
 }
@@ -64,7 +67,7 @@ func (c *conversion) write() {
 	c.file(model.RolloutFile, rollout.Starter)
 	c.file("graph/main.graph", graph)
 	id := strings.Trim(strings.ToLower(notInNames.ReplaceAllString(c.app.Name, "-"))+"-containers", "-")
-	c.file("graph/"+machineComponent+"/target.properties", fmt.Sprintf(targetText, model.TargetID(id)))
+	c.file(TargetFile, fmt.Sprintf(targetText, model.TargetID(id))+c.source.Debian.Line())
 }
 
 // components returns the definitions of its component and its machine.

@@ -12,6 +12,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/roboconf/workbench/model/debian"
 )
 
 // Language recognises the projects of one language.
@@ -66,6 +68,7 @@ type Description struct {
 	Data []string
 
 	alternatives []Need
+	debian       debian.Release
 }
 
 // DefaultPort is the port of a program whose language has no usual one.
@@ -87,6 +90,8 @@ type Choices struct {
 	Needs []Service
 	// Local has what the code once expected of its servers. It still holds, because these servers have the data.
 	Local map[Service]Local
+	// Debian is the release of plain images and of fallbacks.
+	Debian debian.Release
 }
 
 // ErrNoProgram is the error for a folder that no language recognises.
@@ -115,7 +120,7 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	if p.applyProcfile(d); d.Start == "" && !p.hasWorkers() {
 		return nil, &NoStartError{l.Name, p.Manifest}
 	}
-	d.Port = cmp.Or(p.Port, d.Port, DefaultPort)
+	d.Port, d.debian = cmp.Or(p.Port, d.Port, DefaultPort), p.Debian
 	p.findSecrets(d)
 	p.readAppJSON(d)
 	p.readAptfile(d)

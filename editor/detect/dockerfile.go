@@ -9,6 +9,7 @@ import (
 	"unicode"
 
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/image"
 )
 
@@ -22,7 +23,7 @@ const (
 type Stage struct {
 	// From is an official image that is based on Debian or Ubuntu, or the Name of an earlier stage.
 	From, Name string
-	// Fallback has the packages of Debian 12 that replace the image where no registry answers, the runtime first. It is
+	// Fallback has the packages of Debian that replace the image where no registry answers, the runtime first. It is
 	// empty but not nil for plain Debian, and nil for an earlier stage.
 	Fallback []string
 	Steps    []Step
@@ -202,17 +203,19 @@ func Command(line string) []string {
 
 // Dockerfile returns the text of the Dockerfile.
 func (d *Description) Dockerfile() (string, error) {
-	return dockerfileOf(strings.Join(d.Summary, ", "), d.Stages, d.keepData(), instruction("LABEL %s=true", image.LabelKeepFiles),
+	return dockerfileOf(strings.Join(d.Summary, ", "), d.debian, d.Stages,
+		d.keepData(), instruction("LABEL %s=true", image.LabelKeepFiles),
 		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
 		If(d.Start != "", instruction("CMD %s", array(Command(d.Start)))))
 }
 
 // dockerfileOf returns the text of some stages, with more steps at its end.
-func dockerfileOf(title string, stages []Stage, last ...Step) (string, error) {
+func dockerfileOf(title string, r debian.Release, stages []Stage, last ...Step) (string, error) {
 	lines := []string{"# " + title + ". Written by roboconf, which keeps your edits."}
+	r = fallbackRelease(r, stages)
 	for _, s := range stages {
 		if lines = append(lines, ""); s.Fallback != nil {
-			lines = append(lines, strings.TrimSpace("# fallback: "+strings.Join(s.Fallback, " ")))
+			lines = append(lines, fallbackComment(r, s.Fallback))
 		}
 		if lines = append(lines, "FROM "+s.From); s.Name != "" {
 			lines[len(lines)-1] += " AS " + s.Name

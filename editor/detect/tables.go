@@ -4,6 +4,8 @@ import (
 	"path"
 	"regexp"
 	"slices"
+
+	"github.com/roboconf/workbench/model/debian"
 )
 
 // settleRelease keeps the migration that a language found only if the user runs none, and only for a database of the
@@ -134,7 +136,7 @@ const leftOut = `(create|drop|alter)\s+(database|user|role)\s|drop table |use\s+
 
 // SchemaDockerfile returns the Dockerfile of SchemaProcess. It only loads into a database without tables, so a
 // failure must leave none.
-func (n Need) SchemaDockerfile() (string, error) {
+func (n Need) SchemaDockerfile(r debian.Release) (string, error) {
 	c := sqlClients[n.Service]
 	script := []string{
 		"sql() { " + c.command + "; }",
@@ -148,7 +150,7 @@ func (n Need) SchemaDockerfile() (string, error) {
 		script = append(script, c.undo, "exit 1")
 	}
 	const title = "This fills a database that has no tables"
-	return dockerfileOf(title, []Stage{{From: "debian:bookworm-slim", Fallback: []string{}, Steps: []Step{
+	return dockerfileOf(title, r, []Stage{{From: r.Image(), Fallback: []string{}, Steps: []Step{
 		Apt(c.debian), AsAppUser(),
 		Comment("Statements about databases and accounts are left out."),
 		WriteFile("load.sh", script...), Copy(n.Schema, "schema.sql"),

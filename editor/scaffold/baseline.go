@@ -12,6 +12,8 @@ import (
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
+	"github.com/roboconf/workbench/model/properties"
 )
 
 const (
@@ -84,6 +86,14 @@ func (b baseline) texts() map[string]string {
 	return texts
 }
 
+// debian returns the release of the first run. It stays, because the data of a database fit only one.
+func (b baseline) debian() debian.Release {
+	if b.Files == nil {
+		return debian.Newest
+	}
+	return debian.Numbered(properties.Parse(b.texts()[compose.TargetFile]).Value(debian.Key))
+}
+
 func (b baseline) encode() string {
 	var text strings.Builder
 	e := json.NewEncoder(&text)
@@ -96,7 +106,7 @@ func (b baseline) encode() string {
 // with returns the choices of the last time, with the new ones.
 func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if o.Reset {
-		b = baseline{Name: b.Name, Packages: b.Packages, Local: b.Local}
+		b = baseline{Name: b.Name, Packages: b.Packages, Local: b.Local, Files: b.Files}
 	}
 	if b.Format == 0 {
 		b.Balancer, b.PortRanges = compose.ProposeBalancer, true

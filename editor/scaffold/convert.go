@@ -43,7 +43,7 @@ type lookup = func(name string) (string, bool)
 func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
 	from := compose.Source{
 		Root: root, Model: filepath.Join(root, workspace.ModelFolder), LookupEnv: env, Port: b.Port, Shared: len(b.Packages) > 0,
-		Balancer: b.Balancer,
+		Balancer: b.Balancer, Debian: b.debian(),
 	}
 	from.FixedPorts = !b.PortRanges
 	names, manifest := b.From, ""
@@ -80,6 +80,7 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 		names[n] = f.Name
 	}
 	choices := detect.Choices{Manifest: manifest, App: b.App, Start: b.Start, Keep: b.Keep, Port: b.Port, Needs: b.Needs, Local: b.Local}
+	choices.Debian = b.debian()
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
 	if dockerfile != "" {
 		p.Description = detect.Services(all.Languages(), p.Project)

@@ -14,6 +14,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/samples"
@@ -85,7 +86,7 @@ func Copy(dir string, sample samples.Sample, name string) error {
 }
 
 // claim renames the title of the README and the IDs of the targets of a copied sample. Otherwise all copies would
-// share the IDs by which the manager knows their targets.
+// share the IDs by which the manager knows their targets. As a new application, the copy gets the newest Debian.
 func claim(dir, sample, name string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "graph", "*", "target.properties"))
 	if err != nil {
@@ -93,8 +94,10 @@ func claim(dir, sample, name string) error {
 	}
 	id := cmp.Or(strings.Trim(notInID.ReplaceAllString(strings.ToLower(name), "-"), "-"), "application")
 	id = model.TargetID(id) // it leaves room for "-docker"
+	const containers = "\nhandler = docker\n"
 	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name,
-		"# "+sample+"\n", "# "+name+"\n")
+		"# "+sample+"\n", "# "+name+"\n",
+		containers+debian.Key+" = 12\n", containers+debian.Newest.Line(), containers, containers+debian.Newest.Line())
 	for _, file := range append(files, filepath.Join(dir, "README.md")) {
 		text, err := os.ReadFile(file)
 		if errors.Is(err, fs.ErrNotExist) {

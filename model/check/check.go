@@ -98,6 +98,7 @@ var descriptorRules = []question{
 var projectRules = slices.Concat(descriptorRules, []question{
 	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration, profileLines,
 	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events, rolloutLines,
+	unnamedDebian,
 	lockedPackages, sourceFolders, procfiles, externalInstallers, misplacedRollouts, rolloutEnvironments,
 })
 

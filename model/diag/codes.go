@@ -289,6 +289,7 @@ const (
 	XNameTrailingBlank         Code = "X_NAME_TRAILING_BLANK"
 	XNeverInstantiated         Code = "X_NEVER_INSTANTIATED"
 	XOddCharacter              Code = "X_ODD_CHARACTER"
+	XOldDebian                 Code = "X_OLD_DEBIAN"
 	XPackageEdited             Code = "X_PACKAGE_EDITED"
 	XPackageLock               Code = "X_PACKAGE_LOCK"
 	XPackageRequired           Code = "X_PACKAGE_REQUIRED"

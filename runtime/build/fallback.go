@@ -20,7 +20,7 @@ const firstToolchain = 21
 
 // fallbackFor returns the image that replaces a base. Its script adds what a Dockerfile expects of the official image.
 func fallbackFor(b dockerfile.Base) docker.Fallback {
-	f := docker.Fallback{Packages: b.Fallback, Env: []string{"LANG=C.UTF-8"}}
+	f := docker.Fallback{Debian: b.Debian, Packages: b.Fallback, Env: []string{"LANG=C.UTF-8"}}
 	f.Script = "set -e\n. $FILES/" + mirrors.Script + "\nhas=\n"
 	if len(b.Fallback) > 0 {
 		f.Script += fmt.Sprintf(versionScript, b.Fallback[0])

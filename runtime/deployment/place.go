@@ -2,6 +2,7 @@ package deployment
 
 import (
 	"context"
+	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
@@ -17,11 +18,14 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 	if !is || f.Environment == "" {
 		return
 	}
-	q := platform.Placement{App: f.Name}
+	q := platform.Placement{App: f.Name, Packages: map[string][]string{}}
 	for m := range platform.Machines(c.named.App) {
 		st, _ := now.Status(m.Path)
 		if m.MachineID = st.MachineID; creates || m.MachineID != "" {
 			q.Machines = append(q.Machines, m)
+		}
+		if creates && m.MachineID == "" && f.Recipes == Run {
+			q.Packages[m.Path] = packagesOn(c.named.App, m.Path)
 		}
 	}
 	late := c.removedLate()
@@ -34,6 +38,14 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 	c.hosts = places.Hosts
 	c.Notes = append(c.Notes, planline.Notes(places.Notes)...)
 	c.Blockers = append(c.Blockers, places.Blockers...)
+}
+
+// packagesOn returns the Debian packages of the instances on a machine.
+func packagesOn(app *model.Application, machine string) (list []string) {
+	for _, i := range model.Walk(model.Find(app.Instances, machine).Children) {
+		list = appendNew(list, strings.Fields(app.Graph.Policy(i.Component).Packages))
+	}
+	return list
 }
 
 // review adds to a plan what a cluster would do with its new and its replaced machines.

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -30,8 +31,10 @@ func describes(key string) bool {
 		strings.HasPrefix(key, target.VolumeSizePrefix)
 }
 
-// OnlyForContainers reports whether hosts and clouds ignore a key of ModelKeys.
-func OnlyForContainers(key string) bool { return strings.HasPrefix(key, "docker.") && !describes(key) }
+// OnlyForContainers reports whether hosts and clouds ignore a key of ModelKeys that the user may miss there.
+func OnlyForContainers(key string) bool {
+	return strings.HasPrefix(key, "docker.") && !describes(key) && key != debian.Key
+}
 
 // ShareDescription puts the packages, ports and volumes of ModelProperties into the properties that the manager stores
 // for a component, in a form that the data of an instance override under either name.

@@ -8,6 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -27,6 +28,10 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 		slices.ContainsFunc(declared, func(name string) bool { return !slices.Contains(installed, name) }) {
 		return ImageChanged
 	}
+	from, to := debian.Numbered(has[debian.Key]), debian.Numbered(wanted[debian.Key])
+	if from != to && wanted[model.DockerImage] == "" {
+		return i18n.Textf("its system changes from %s to %s", from.String(), to.String())
+	}
 	both := maps.Clone(has)
 	maps.Copy(both, wanted)
 	for _, key := range slices.Sorted(maps.Keys(both)) {
@@ -42,7 +47,7 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 func describe(key string) i18n.Text {
 	switch variable, isVariable := strings.CutPrefix(key, VariablePrefix); {
 	case key == model.DockerImage, key == model.DockerPackages, key == model.DockerReads, variable == program.PeersVariable,
-		!strings.HasPrefix(key, "docker."):
+		key == debian.Key, !strings.HasPrefix(key, "docker."):
 		return ""
 	case key == model.DockerPorts:
 		return "its ports changed"

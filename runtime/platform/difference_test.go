@@ -63,3 +63,14 @@ func TestStateless(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAnotherDebianReplacesAMachine(t *testing.T) {
+	for _, c := range []struct{ image, release, want string }{
+		{"", "12", ""}, {"own", "13", ""}, {"", "13", "its system changes from Debian 12 to Debian 13"},
+	} {
+		wanted := map[string]string{"docker.image": c.image, "docker.debian": c.release}
+		if got := Difference(map[string]string{"docker.image": c.image}, wanted, nil); got.String() != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}

@@ -22,6 +22,8 @@ type Placement struct {
 	App      string
 	Machines []manager.Machine // those that exist have their MachineID
 	Leaving  []string          // the paths of machines that the plan removes
+	// Packages has the Debian packages that the recipes on each machine install, by its path.
+	Packages map[string][]string
 }
 
 // Places say which machine gets which host.

@@ -1,6 +1,11 @@
 package target
 
-import "context"
+import (
+	"cmp"
+	"context"
+
+	"github.com/roboconf/workbench/model/debian"
+)
 
 // Proposer is implemented by handlers that can derive a target from the account of the user.
 type Proposer interface {
@@ -35,6 +40,14 @@ const (
 
 // Answers are what the user has chosen.
 type Answers map[Topic]string
+
+// TopicDebian is not asked. It has the number of a release if the application does not run on the newest one.
+const TopicDebian Topic = "debian"
+
+// Debian returns the release whose image is proposed.
+func (a Answers) Debian() debian.Release {
+	return debian.Numbered(cmp.Or(a[TopicDebian], debian.Newest.Number()))
+}
 
 // Proposal is a target for a user to confirm.
 type Proposal struct {

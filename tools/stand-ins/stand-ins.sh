@@ -141,7 +141,8 @@ recipe() {
 	busybox | alpine) "make_$family" ;;
 	debian) make_debian "${version:-bookworm}" ;;
 	docker/dockerfile) make_frontend ;;
-	programs | compilers | mariadb) ensure debian; build "$family" debian ;;
+	programs) ensure debian trixie; build programs debian-trixie ;;
+	compilers | mariadb) ensure debian; build "$family" debian ;;
 	glibc) ensure alpine; ensure programs; build glibc alpine ;;
 	nginx) ensure programs; build nginx "$system" ;;
 	redis) ensure programs; conda "redis-server=$version"; build redis "$system" ;;
@@ -168,14 +169,14 @@ recipe() {
 
 # describe FAMILY TAG prints the version and the system that stand for a tag. It fails for an unknown family.
 describe() {
-	local major='' minor='' old='' system=debian full=compilers
+	local major='' minor='' release=trixie system=debian-trixie full=compilers
 	if [[ $2 =~ ^([0-9]+)(\.[0-9]+)? ]]; then major=${BASH_REMATCH[1]} minor=${BASH_REMATCH[0]}; fi
 	[[ $minor = *.* ]] || minor=
-	# Debian 12 dropped packages that older Dockerfiles install, such as netcat.
-	case $2 in *stretch* | *buster* | *bullseye*) old=bullseye ;; esac
-	case $2 in *alpine*) system=glibc full=glibc ;; *slim*) full=debian${old:+-$old} ;; esac
+	# Debian 12 dropped packages that older Dockerfiles install, such as netcat. Its own stand-in has no version.
+	case $2 in *stretch* | *buster* | *bullseye*) release=bullseye ;; *bookworm*) release= ;; esac
+	case $2 in *alpine*) system=glibc full=glibc ;; *slim*) full=debian${release:+-$release} ;; esac
 	case $1 in
-	debian) echo "$old" ;;
+	debian) [ "$major" = 12 ] || echo "$release" ;;
 	busybox | alpine | mariadb | docker/dockerfile) ;;
 	nginx) echo "1 $system" ;;
 	redis) echo "$((${major:-8} < 6 ? 6 : ${major:-8})) $system" ;;

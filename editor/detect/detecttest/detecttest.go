@@ -113,7 +113,7 @@ func describe(languages []detect.Language, archive *txtar.Archive, save func(str
 			rest += fmt.Sprintf("%s: on localhost\n", n.Local.At)
 		}
 		if n.Schema != "" {
-			text, err := n.SchemaDockerfile()
+			text, err := n.SchemaDockerfile(p.Debian)
 			rest += fmt.Sprintln(text+"error:", err)
 		}
 		if n.Local != nil && n.Local.Legacy {

@@ -194,7 +194,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		copies = append(copies, detect.CopyFrom("build", path.Join(detect.AppDir, o.file), o.file))
 	}
 	build := detect.Stage{
-		From: fmt.Sprintf("golang:%s-%s", v.name(), v.debian()), Name: "build",
+		From: fmt.Sprintf("golang:%s-%s", v.name(), v.debian(p.Debian).Codename()), Name: "build",
 		Fallback: []string{"golang-go", "gcc", "git", "libc6-dev"},
 		Steps: []detect.Step{
 			detect.If(runsGo, detect.AsAppUser()), detect.If(!runsGo, detect.AsBuilder()),
@@ -211,7 +211,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		build.Name, build.Steps = "", append(build.Steps[:len(build.Steps)-1], detect.Run(compile...), bin)
 		return []detect.Stage{build}
 	}
-	return []detect.Stage{build, {From: "debian:" + v.debian() + "-slim", Fallback: []string{}, Steps: []detect.Step{
+	return []detect.Stage{build, {From: v.debian(p.Debian).Image(), Fallback: []string{}, Steps: []detect.Step{
 		detect.Apt("ca-certificates", "tzdata"), detect.AsAppUser(),
 		detect.Comment("The program may read templates and other files of the project."),
 		detect.Copy(".", "."), detect.Steps(copies...), bin,

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/mod/module"
 
 	"github.com/roboconf/workbench/editor/detect"
+	"github.com/roboconf/workbench/model/debian"
 )
 
 const goMod, goWork = "go.mod", "go.work"
@@ -140,11 +141,15 @@ const highestPatch = 20
 func (v version) name() string { return fmt.Sprintf("1.%d", v) }
 
 // debian returns the release of both stages. That of the fallback is preferred, so that cgo finds its glibc in any mix.
-func (v version) debian() string {
-	if v > newest {
-		return "trixie"
+func (v version) debian(fallback debian.Release) debian.Release {
+	const firstOnTrixie = 24 // the tags of the image golang
+	switch {
+	case v > newest:
+		return debian.Trixie
+	case v < firstOnTrixie:
+		return debian.Bookworm
 	}
-	return "bookworm"
+	return fallback
 }
 
 var (

@@ -76,8 +76,8 @@ func describe(p *detect.Project) *detect.Description {
 		p.Fail(detect.Place{File: p.Files[at]},
 			"this language is not recognised; write a Dockerfile for it, and run roboconf init again")
 	}
-	s := detect.Stage{From: "debian:bookworm-slim", Fallback: []string{}}
-	d.Summary = []string{"Debian 12"}
+	s := detect.Stage{From: p.Debian.Image(), Fallback: []string{}}
+	d.Summary = []string{p.Debian.String()}
 	packages := slices.DeleteFunc(slices.Clone(tools), func(tool string) bool { return !slices.Contains(words, tool) })
 	for n, i := range interpreters {
 		if n == at {

@@ -16,6 +16,10 @@ var docker = Handler{
 	Keys: slices.Concat(Machine, []Key{
 		{Name: "docker.endpoint", Example: "unix:///var/run/docker.sock", Does: "The address of the engine: `unix://`, `tcp://` or `ssh://`. Without it, the engine that the `docker` command uses."},
 		{Name: "docker.image", Example: "debian:bookworm-slim", Does: "The image of the containers, by its id or its tag. Without it, a small Debian."},
+		{
+			Name: "docker.debian", Default: "12", Example: "13", Values: []string{"12", "13"},
+			Does: "The release of that small Debian, also in clusters. New applications name 13.",
+		},
 		{Name: "docker.packages", Type: Words, Example: "python3", Does: "The same as `machine.packages`."},
 		{Name: "docker.ports", Type: List, Example: "8080:80", Does: "The same as `machine.ports`."},
 		{Name: "docker.volumes", Type: List, Example: "data:/var/lib/mysql", Does: "The same as `machine.volumes`."},

@@ -40,7 +40,7 @@ var deterministic = []string{
 	"model/recipe",
 	"model/rollout",
 	"model/rule",
-	"model/scalar",
+	"model/debian", "model/scalar",
 	"model/source",
 	"model/syntax",
 	"model/textfile",

@@ -15,7 +15,7 @@ func TestImportsGoDown(t *testing.T) {
 			t.Errorf("%s has no rule: add one to mayReach, with the reason (ARCHITECTURE.md has the arrows)", p.Name)
 			continue
 		}
-		reach := rule.reach + " model/scalar internal/i18n"
+		reach := rule.reach + " model/debian model/scalar internal/i18n"
 		if !slices.Contains(deterministic, p.Name) {
 			reach += " " + system
 		}

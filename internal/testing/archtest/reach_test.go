@@ -85,7 +85,7 @@ const (
 type importRule struct{ pkg, why, reach string }
 
 // mayReach has one rule per package, sorted by name. A path that ends with ... stands for all below it. The standard
-// library, model/scalar and are in reach of all; those of system, of all that may use files.
+// library, model/debian and model/scalar are in reach of all; those of system, of all that may use files.
 var mayReach = []importRule{
 	{"catalogue/...", "commands and the terminal share it, so it knows only files", language + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
@@ -239,6 +239,7 @@ var mayReach = []importRule{
 	{"model/command", stdOnly, "model model/near model/source model/diag model/textfile model/syntax model/tint"},
 	{"model/cron", "it computes times from texts; the caller has the clock", `
 		model/source model/diag github.com/netresearch/go-cron`},
+	{"model/debian", stdOnly, ""},
 	{"model/decl", stdOnly, "model model/near model/source model/diag model/textfile model/syntax"},
 	{"model/diag", stdOnly, "model/source"},
 	{"model/external", "it changes a model, with its commands and jobs", scripts + "model"},

@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/model/debian"
+	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -116,7 +119,7 @@ func (a Application) ask(ctx context.Context, k Kind, answers target.Answers) *o
 		o.err = a.errorf("this roboconf cannot propose a target for %s", k.Name)
 		return o
 	}
-	o.Proposal, o.err = handler.Propose(ctx, maps.Clone(answers))
+	o.Proposal, o.err = handler.Propose(ctx, a.withDebian(answers))
 	if o.err != nil || slices.ContainsFunc(o.Questions, isMissing) {
 		return o
 	}
@@ -124,6 +127,19 @@ func (a Application) ask(ctx context.Context, k Kind, answers target.Answers) *o
 		o.quote = a.quoteProposal(ctx, handler, k, o.Settings)
 	}
 	return o
+}
+
+// withDebian returns a copy of some answers. It asks for Debian 12 if a recipe has a package of only that release.
+func (a Application) withDebian(answers target.Answers) target.Answers {
+	all := target.Answers{}
+	maps.Copy(all, answers)
+	g := load.Dir(os.DirFS(a.Dir), load.Options{}, nil).App.Graph
+	for _, c := range g.Components() {
+		if len(debian.Newest.Lacks(strings.Fields(g.Policy(c.Name).Packages))) > 0 {
+			all[target.TopicDebian] = debian.Bookworm.Number()
+		}
+	}
+	return all
 }
 
 func isMissing(q target.Question) bool { return q.Value == "" && !q.Optional }

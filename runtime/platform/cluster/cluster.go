@@ -16,6 +16,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -134,7 +135,11 @@ func addImage(all, described map[string]string) {
 		packages := slices.Concat(hostimage.Minimal, targetkeys.Items(all[target.PackagesKey]))
 		all[target.PackagesKey] = strings.Join(packages, ", ")
 	}
-	setAll(all, map[string]string{cluster.ImageKey: cmp.Or(all[cluster.ImageKey], pushed, described[modelImage])})
+	named := described[modelImage]
+	if stock := debian.Numbered(described[debian.Key]).Image(); stock != cluster.StockImage {
+		named = cmp.Or(named, stock)
+	}
+	setAll(all, map[string]string{cluster.ImageKey: cmp.Or(all[cluster.ImageKey], pushed, named)})
 }
 
 // managerAddress returns how machines reach their manager; "" before that is installed in the cluster.

@@ -73,7 +73,7 @@ func (p *Provider) MissingFor(
 	}
 	var list []i18n.Text
 	for _, i := range imagesFor(t.App, t.Targets, concerns) {
-		there, err := e.Has(ctx, i.Tag)
+		existing, err := e.Existing(ctx, i)
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +81,7 @@ func (p *Provider) MissingFor(
 		if i.On == nil {
 			step = i18n.Textf("pull image %s", i.Tag)
 		}
-		if !there {
+		if existing == "" {
 			list = append(list, i18n.Join("  ", step, "not there; it stays for the next time"))
 		}
 	}

@@ -38,9 +38,13 @@ func (p *Provider) Place(ctx context.Context, q platform.Placement) platform.Pla
 		if choice, has := choices[m.Path]; has {
 			places.Hosts[m.Path] = choice.Host
 			lists[choice.Certain] = append(lists[choice.Certain], m.Path+" = "+choice.Host)
+			notes, blockers := judgeSystem(choice, m.Path, q.Packages[m.Path], func(packages []string) []string {
+				return p.machines.Offered(ctx, wanted.Machines[m.Path], choice.Host, packages)
+			})
+			places.Notes, places.Blockers = append(places.Notes, notes...), append(places.Blockers, blockers...)
 		}
 	}
-	if places.Blockers = shortages; shortages != nil {
+	if places.Blockers = append(places.Blockers, shortages...); shortages != nil {
 		return places
 	}
 	if lists[true] != nil {

@@ -14,7 +14,6 @@ import (
 const (
 	leastGiB        = 2            // of a proposed size
 	defaultLocation = "westeurope" // for an account that prefers none
-	debian          = "Debian:debian-12:"
 )
 
 // proposer asks one question after the other. The site has the answers so far.
@@ -169,13 +168,13 @@ func offeredSizes(sizes []size, quotas []quota) []size {
 // out, so that all machines get the same one.
 func (p *proposer) askImage(ctx context.Context) error {
 	q := p.ask(target.TopicImage)
-	sku := "12-gen2"
+	release, sku := p.answers.Debian(), "-gen2"
 	if p.chosen.processor == "arm64" {
-		sku = "12-arm64"
+		sku = "-arm64"
 	} else if p.chosen.generations == "V1" {
-		sku = "12"
+		sku = ""
 	}
-	name := cmp.Or(q.Value, debian+sku+":latest")
+	name := cmp.Or(q.Value, fmt.Sprintf("Debian:debian-%s:%[1]s%s:latest", release.Number(), sku))
 	if p.image = imageOf(name); p.image == nil {
 		return i18n.Errorf("%w: %q is neither an id nor publisher:offer:sku:version", errImage, name)
 	}
@@ -186,7 +185,7 @@ func (p *proposer) askImage(ctx context.Context) error {
 	if q.Value == "" {
 		p.image.Version = &facts.version
 		q.Value = nameOfImage(p.image)
-		q.Choices = []target.Choice{{Value: q.Value, Detail: "Debian 12"}}
+		q.Choices = []target.Choice{{Value: q.Value, Detail: release.String()}}
 	}
 	if err := p.checkFit(p.chosen, facts); err != nil {
 		return err

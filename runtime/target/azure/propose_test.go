@@ -50,7 +50,7 @@ func TestPropose(t *testing.T) {
 	h := handler(t, w)
 	if diff := cmp.Diff(map[string]string{
 		keyCredentials: "cli", keyTenant: azuretest.Tenant, keySubscription: azuretest.Subscription,
-		keyLocation: "westeurope", keySize: "Standard_B2s", keyImage: "Debian:debian-12:12-gen2:0.20260101.10",
+		keyLocation: "westeurope", keySize: "Standard_B2s", keyImage: "Debian:debian-13:13-gen2:0.20260101.10",
 	}, propose(t, h, nil)); diff != "" {
 		t.Error(diff)
 	}

@@ -19,10 +19,10 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Debian's own account, and the names of its images (wiki.debian.org/Cloud/AmazonEC2Image/Bookworm).
+// Debian's own account, and the names of its images (wiki.debian.org/Cloud/AmazonEC2Image).
 const (
 	debianOwner  = "136693071363"
-	debianPrefix = "debian-12-"
+	debianPrefix = "debian-"
 )
 
 // usualFamilies are the sizes that are listed, in this order. Amazon has about a thousand.
@@ -189,7 +189,7 @@ func (s size) detail() string {
 // debianImages returns the latest official images for the processor, the newest first.
 func (p *proposer) debianImages(ctx context.Context) ([]target.Choice, error) {
 	const listed = 5
-	prefix := debianPrefix + p.processor + "-"
+	prefix := debianPrefix + p.answers.Debian().Number() + "-" + p.processor + "-"
 	out, err := p.api.DescribeImages(ctx, &ec2.DescribeImagesInput{
 		Owners: []string{debianOwner}, Filters: []types.Filter{with("name", prefix+"*"), with("state", "available")},
 	})

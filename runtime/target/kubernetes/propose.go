@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
@@ -43,7 +44,7 @@ func (h *Handler) Propose(ctx context.Context, answers target.Answers) (p target
 	if err != nil {
 		return p, err
 	}
-	image := ask(target.TopicImage, "", target.Choice{Value: cluster.StockImage})
+	image := ask(target.TopicImage, "", target.Choice{Value: debian.Newest.Image()})
 	service, err := serviceFor(ask(target.TopicPublish, "none", target.Choice{Value: "none", Detail: clusterIP},
 		target.Choice{Value: nodePort}, target.Choice{Value: loadBalancer}))
 	p.Settings = []target.Setting{

@@ -14,6 +14,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/openstack/image/v2/images"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -125,7 +126,9 @@ func (p *proposer) machine(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	usualImage := func(f flavors.Flavor) images.Image { return debianFor(all, processorOfFlavor(f), p.project.id) }
+	usualImage := func(f flavors.Flavor) images.Image {
+		return debianFor(all, p.answers.Debian(), processorOfFlavor(f), p.project.id)
+	}
 	slices.SortStableFunc(sizes, func(a, b flavors.Flavor) int {
 		fits := func(f flavors.Flavor) bool { return f.RAM >= max(leastMemory, usualImage(f).MinRAMMegabytes) }
 		return cmp.Or(order(!fits(a), !fits(b)), order(usualImage(a).ID == "", usualImage(b).ID == ""),
@@ -156,7 +159,7 @@ func (p *proposer) image(ctx context.Context, size flavors.Flavor, all []images.
 	processor := processorOfFlavor(size)
 	all = slices.DeleteFunc(slices.Clone(all), func(i images.Image) bool { return processorOf(i) != processor })
 	slices.SortStableFunc(all, func(a, b images.Image) int {
-		return cmp.Or(order(a.ID != usual.ID, b.ID != usual.ID), order(!isDebian(a), !isDebian(b)))
+		return cmp.Or(order(a.ID != usual.ID, b.ID != usual.ID), order(!isAnyDebian(a), !isAnyDebian(b)))
 	})
 	var choices []target.Choice
 	for _, i := range all {
@@ -233,29 +236,37 @@ func uniqueName(all []resource, r resource) string {
 }
 
 var (
-	debianName = regexp.MustCompile(`(?i)debian[^a-z0-9]*(gnu/linux *)?12([^0-9]|$)|bookworm`)
+	debianName = regexp.MustCompile(`(?i)debian[^a-z0-9]*(?:gnu/linux *)?(\d+)`)
 	// plainWords are the parts of a name that say nothing about added software.
-	plainWords = regexp.MustCompile(`(?i)debian|bookworm|gnu|linux|generic|cloud|amd64|x86|arm64|aarch64|latest|[^a-z]`)
+	plainWords = regexp.MustCompile(`(?i)debian|bookworm|trixie|gnu|linux|generic|cloud|amd64|x86|arm64|aarch64|latest|[^a-z]`)
 	armName    = regexp.MustCompile(`(?i)arm64|aarch64`)
 )
 
-// isDebian reports whether an image is Debian 12, by its properties (Glance, "Useful image properties") or its name.
-func isDebian(i images.Image) bool {
+// isDebian reports whether an image has a release, by its properties (Glance, "Useful image properties") or its name.
+func isDebian(i images.Image, r debian.Release) bool {
 	version, _, _ := strings.Cut(property(i, "os_version"), ".")
-	return property(i, "os_distro") == "debian" && version == "12" || debianName.MatchString(i.Name)
+	return property(i, "os_distro") == "debian" && version == r.Number() ||
+		slices.Contains(debianName.FindStringSubmatch(i.Name), r.Number()) ||
+		strings.Contains(strings.ToLower(i.Name), r.Codename())
 }
 
-// debianFor returns the latest plain Debian image for a processor; it has no id if there is none. Only operators can
-// make an image public. One that another project shares is never chosen.
-func debianFor(all []images.Image, processor, project string) images.Image {
+func isAnyDebian(i images.Image) bool {
+	return slices.ContainsFunc(debian.Releases(), func(r debian.Release) bool { return isDebian(i, r) })
+}
+
+// debianFor returns the latest plain image of a release for a processor, or else of Debian 12; it has no id if there is
+// none. Only operators can make an image public. One that another project shares is never chosen.
+func debianFor(all []images.Image, r debian.Release, processor, project string) images.Image {
 	public := func(i images.Image) bool { return i.Visibility == images.ImageVisibilityPublic }
 	var found []images.Image
 	for _, i := range all {
-		if (public(i) || i.Owner == project) && isDebian(i) && processorOf(i) == processor {
+		if (public(i) || i.Owner == project) && isDebian(i, r) && processorOf(i) == processor {
 			found = append(found, i)
 		}
 	}
-	if len(found) == 0 {
+	if len(found) == 0 && r != debian.Bookworm {
+		return debianFor(all, debian.Bookworm, processor, project)
+	} else if len(found) == 0 {
 		return images.Image{}
 	}
 	extra := func(i images.Image) int { return len(plainWords.ReplaceAllString(i.Name, "")) }

@@ -32,6 +32,7 @@ type facts struct {
 	readOnly     string // the home folder, if no file can be created there
 	noForwarding bool   // its SSH server refuses that
 	sameAs       string // an earlier host of the list with its identity
+	osRelease    string // the lines of that file that name the system; a free host always sends them
 }
 
 // read takes a line of the script.
@@ -40,6 +41,8 @@ func (f *facts) read(name, value string) {
 	switch {
 	case name == "port":
 		f.portUsed = true
+	case name == "os":
+		f.osRelease += value + "\n"
 	case name == "noexec":
 		f.noExec = value
 	case name == "readonly":

@@ -76,6 +76,7 @@ status() {
 	echo "identity=$identity"
 	if [ -z "$token" ]; then
 		! hidden || echo hidden=yes
+		sed -nE 's/^(VERSION_)?ID=/os=&/p' /etc/os-release 2>/dev/null | grep . || true
 		return 0
 	fi
 	echo "lease=$key"

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -51,6 +52,7 @@ type Placement struct {
 type Choice struct {
 	Host    string
 	Certain bool // it has answered
+	System  debian.System
 }
 
 // Place chooses hosts for new machines. The same hosts in the same state give the same choice. shortages say why some
@@ -70,7 +72,12 @@ func (h *Handler) Place(ctx context.Context, p Placement) (choices map[string]Ch
 		}
 		wishes = append(wishes, s.wish(scope))
 	}
-	return p.choose(wishes, answers)
+	choices, shortages = p.choose(wishes, answers)
+	for scope, c := range choices {
+		c.System = debian.ParseSystem(answers[c.Host].state.osRelease)
+		choices[scope] = c
+	}
+	return choices, shortages
 }
 
 // wish has the hosts that fit a new machine.
@@ -141,7 +148,7 @@ func (p Placement) choose(wishes []wish, answers map[string]found) (choices map[
 		case best == "":
 			without, wanted = append(without, w.scope), append(wanted, w.hosts...)
 		default:
-			choices[w.scope], promised[best] = Choice{best, state != hostUnknown}, w.scope
+			choices[w.scope], promised[best] = Choice{Host: best, Certain: state != hostUnknown}, w.scope
 		}
 	}
 	if without == nil {

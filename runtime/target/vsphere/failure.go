@@ -34,7 +34,7 @@ func failure(op i18n.Text, s target.Spec, err error) error {
 	case errors.Is(err, errSingleHost):
 		e.Class, e.Fix = target.Invalid, "give the address of its vCenter"
 	case errors.Is(err, errNoTemplate):
-		e.Class, e.Fix = target.NotFound, "make one with Debian 12, cloud-init and open-vm-tools"
+		e.Class, e.Fix = target.NotFound, "make one with Debian 13, cloud-init and open-vm-tools"
 	case errors.Is(err, errOtherLabels):
 		e.Class, e.Fix = target.Conflict, "remove it yourself if it is not needed"
 	case errors.As(err, &untrusted):

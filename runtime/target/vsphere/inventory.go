@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -51,13 +52,14 @@ func (c *client) folder(ctx context.Context, datacenter, name string) (ref, erro
 // original is a template or a machine that can be cloned.
 type original struct {
 	path, system     string
-	template, debian bool // debian is set for the release that the samples need
+	template, debian bool // debian is set for the wanted release and for Debian 12
+	wanted           bool
 	cpus, memory     int
 }
 
 // originals returns the templates of a data center and the machines that are switched off, except for ours. Templates
-// come first, and among them those of Debian 12.
-func (c *client) originals(ctx context.Context, datacenter string) (list []original, err error) {
+// come first, and among them those of a release of Debian, then those of Debian 12.
+func (c *client) originals(ctx context.Context, datacenter string, r debian.Release) (list []original, err error) {
 	const propTemplate, propGuest, propSystem = "config.template", "config.guestId", "config.guestFullName"
 	folder, err := c.folder(ctx, datacenter, "vm")
 	if err != nil {
@@ -74,10 +76,11 @@ func (c *client) originals(ctx context.Context, datacenter string) (list []origi
 		if _, ours := keyOf(o); paths[o.ref] == "" || !template && (ours || o.text(propState) != poweredOff) {
 			continue
 		}
+		wanted := isDebian(r, o.text(propGuest), paths[o.ref])
 		list = append(list, original{
 			path: paths[o.ref], system: o.text(propSystem), template: template,
-			debian: isDebian12(o.text(propGuest), paths[o.ref]),
-			cpus:   o.values[propCPUs].asInt(), memory: o.values[propMemory].asInt(),
+			wanted: wanted, debian: wanted || isDebian(debian.Bookworm, o.text(propGuest), paths[o.ref]),
+			cpus: o.values[propCPUs].asInt(), memory: o.values[propMemory].asInt(),
 		})
 	}
 	slices.SortFunc(list, func(a, b original) int {
@@ -86,15 +89,19 @@ func (c *client) originals(ctx context.Context, datacenter string) (list []origi
 	return list, err
 }
 
-// isDebian12 also reads the name of a template, because vSphere 7 has no id for that release.
-func isDebian12(guestID, name string) bool {
+// isDebian reads the name of a template first, because vSphere has no id for a release that is newer than itself.
+func isDebian(r debian.Release, guestID, name string) bool {
 	name = strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(path.Base(name)))
-	return strings.HasPrefix(guestID, "debian12") ||
-		strings.Contains(name, "debian12") || strings.Contains(name, "bookworm")
+	for _, named := range debian.Releases() {
+		if strings.Contains(name, "debian"+named.Number()) || strings.Contains(name, named.Codename()) {
+			return named == r
+		}
+	}
+	return strings.HasPrefix(guestID, "debian"+r.Number())
 }
 
 func (o original) rank() int {
-	return slices.Index([]bool{o.template && o.debian, o.template, o.debian, true}, true)
+	return slices.Index([]bool{o.template && o.wanted, o.template && o.debian, o.template, o.debian, true}, true)
 }
 
 func (o original) choice() target.Choice {

@@ -166,7 +166,7 @@ func (p *proposer) askCluster(ctx context.Context, datacenter string) error {
 }
 
 func (p *proposer) askTemplate(ctx context.Context, datacenter string) error {
-	all, err := p.originals(ctx, datacenter)
+	all, err := p.originals(ctx, datacenter, p.answers.Debian())
 	if err != nil {
 		return err
 	}

@@ -1,11 +1,13 @@
 package imaging
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,6 +20,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/trust"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/platform/container"
@@ -80,19 +83,31 @@ func imageBuild(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image, clean bool) error {
-	make := e.Prepare
-	if clean {
-		make = e.Renew
-		if err := e.CleanBase(ctx, s.Report); errors.Is(err, docker.ErrNoClean) {
+// cleanBases builds the bases of some images again.
+func cleanBases(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image) error {
+	for _, r := range debian.Releases() {
+		if !slices.ContainsFunc(images, func(i docker.Image) bool { return i.System() == r.System() }) {
+			continue
+		}
+		if err := e.CleanBase(ctx, r, s.Report); errors.Is(err, docker.ErrNoClean) {
 			s.Say("%v: building the normal base image instead", err)
 		} else if err != nil {
 			return i18n.Errorf("build a clean base image: %w", err)
 		}
 	}
+	return nil
+}
+
+func buildImages(ctx context.Context, s cli.Streams, e *docker.Engine, images []docker.Image, clean bool) error {
+	if clean {
+		if err := cleanBases(ctx, s, e, images); err != nil {
+			return err
+		}
+	}
 	for _, i := range images {
-		if clean && i.Tag == docker.Base().Tag {
-			make = e.Prepare // it was just built
+		make := e.Prepare
+		if clean && !i.IsBase() { // a base was just built
+			make = e.Renew
 		}
 		tag, err := make(ctx, i, s.Report)
 		if err != nil {
@@ -191,11 +206,17 @@ func imageSave(s cli.Streams) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			var tags []string
-			for _, i := range images {
-				tags = append(tags, i.Tag)
-			}
 			return withEngine(cmd.Context(), func(e *docker.Engine) error {
+				var tags []string
+				for _, i := range images {
+					tag, err := e.Existing(cmd.Context(), i)
+					if err != nil {
+						return err
+					} else if tag != "" && tag != i.Tag {
+						s.Say("%s is saved in place of %s, and serves only hosts with the system of this one", tag, i.Tag)
+					}
+					tags = append(tags, cmp.Or(tag, i.Tag))
+				}
 				return cli.WriteWhole(args[0],
 					func(to io.Writer) error {
 						return e.Save(cmd.Context(), to, tags, s.Report)

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/build"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/environment"
@@ -61,6 +62,10 @@ func pushImages(ctx context.Context, s cli.Streams, e *docker.Engine, images map
 		tag, err := e.Prepare(ctx, images[name], s.Report)
 		if err != nil {
 			return err
+		}
+		if tag != images[name].Tag {
+			return i18n.Errorf("%s is not pushed, because it must have %s; pull or load the image of that release, "+
+				"or change %s", name, images[name].System().String(), debian.Key)
 		}
 		if err := pushImage(ctx, e, tag, name, s.Err); err != nil {
 			return err

@@ -54,8 +54,11 @@ type image struct {
 func images() map[string]image {
 	return map[string]image{
 		"debian:debian-12:12":       {"x64", "V1", 30, false},
+		"debian:debian-13:13":       {"x64", "V1", 30, false},
 		"debian:debian-12:12-gen2":  {"x64", "V2", 30, false},
+		"debian:debian-13:13-gen2":  {"x64", "V2", 30, false},
 		"debian:debian-12:12-arm64": {"Arm64", "V2", 30, false},
+		"debian:debian-13:13-arm64": {"Arm64", "V2", 30, false},
 		"redhat:rhel:9-lvm-gen2":    {"x64", "V2", 64, false},
 		"vendor:appliance:paid":     {"x64", "V2", 30, true},
 	}

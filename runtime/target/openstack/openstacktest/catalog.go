@@ -55,7 +55,7 @@ func image(id, name, day string, more map[string]any) map[string]any {
 var images = []map[string]any{
 	image(CommunityImage, "debian-12-fast", "2026-09-01", map[string]any{"visibility": "community"}),
 	image("22222222-0000-4000-8000-000000000006", "Debian 12", "2026-08-01", map[string]any{"visibility": "shared"}),
-	image("22222222-0000-4000-8000-000000000007", "Debian 13", "2026-07-01", nil),
+	image("22222222-0000-4000-8000-000000000007", "Debian 14", "2026-07-01", nil),
 	image(LargeImage, "Debian 12 with Docker", "2026-06-01", map[string]any{"min_disk": 40}),
 	image(ArmImage, "Debian 12 generic", "2026-05-01", map[string]any{"architecture": "aarch64"}),
 	image(ImageID, Image, "2026-04-01", nil),

@@ -1,0 +1,132 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/docker/hostimage"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/debian"
+)
+
+// Base returns the image of machines whose model names neither an image nor a release.
+func Base() Image { return BaseOf(debian.Bookworm) }
+
+// BaseOf returns the image of machines with a release of Debian.
+func BaseOf(r debian.Release) Image { return baseOf(r.System()) }
+
+// baseOf is BaseOf for any system. Those that are no debian.Release can only be made of this host.
+func baseOf(s debian.System) Image {
+	i := Image{Tag: strings.TrimSuffix("roboconf/base:"+s.ID+"-"+s.Version, "-"), Packages: hostimage.Minimal, system: s}
+	if r, known := s.Release(); known {
+		i.On = &Image{Tag: r.Image(), Pull: r.Image(), system: s}
+	}
+	if s == debian.Bookworm.System() {
+		i.Tag = "roboconf/base:2"
+	}
+	return i
+}
+
+// System returns the system of an image that is built on one of our bases; the zero value for others.
+func (i Image) System() debian.System {
+	if i.On != nil {
+		return i.On.System()
+	}
+	return i.system
+}
+
+// IsBase reports whether it is one of our bases, without further packages.
+func (i Image) IsBase() bool { return i.Tag == baseOf(i.System()).Tag }
+
+// hostSystem returns the system of this host.
+var hostSystem = sync.OnceValue(func() debian.System {
+	text, _ := os.ReadFile("/etc/os-release") // without it, the system is unknown
+	return debian.ParseSystem(string(text))
+})
+
+// substitute returns the image with the same packages on the system of a host, if that is another one. It has another
+// tag, unless the user chose that.
+func (i Image) substitute(host debian.System) (_ Image, differs bool) {
+	switch {
+	case !i.ofHost() || host.ID == "" || i.System().ID == "" || i.System() == host:
+		return i, false
+	case i.IsBase():
+		return baseOf(host), true
+	}
+	on, differs := i.On.substitute(host)
+	switch {
+	case i.fallback != nil:
+		return i.fallback.on(on), differs
+	case i.Tag == i.On.With(i.Packages).Tag:
+		return on.With(i.Packages), differs
+	}
+	i.On = &on
+	return i, differs
+}
+
+// Existing returns the tag of an image, or of its substitute if the engine has only that; "" if it has neither.
+func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
+	other, _ := i.substitute(hostSystem())
+	for _, tag := range []string{i.Tag, other.Tag} {
+		if there, err := e.Has(ctx, tag); err != nil || there {
+			return tag, err
+		}
+	}
+	return "", nil
+}
+
+// prepareOrSubstitute prepares an image, or its substitute if no registry or no mirror answers for it.
+func (e *Engine) prepareOrSubstitute(ctx context.Context, i Image, progress Progress, again bool) (string, error) {
+	tag, err := e.prepare(ctx, i, progress, again)
+	other, differs := i.substitute(hostSystem())
+	if failed, is := errors.AsType[*failedPull](err); is && differs {
+		err = failed.cause
+	} else if !differs || !errors.Is(err, ErrUnreachable) {
+		return tag, err
+	}
+	instead := i18n.Textf("%s of this host is used in place of %s", other.System().String(), i.System().String())
+	progress.say("%s: %v", instead, err)
+	if r, known := other.System().Release(); known && i.fallback == nil {
+		progress.say("to keep it for the data of databases, write %s = %s in target.properties", debian.Key, r.Number())
+	}
+	tag, second := e.prepare(ctx, other, progress, again)
+	if second != nil {
+		return "", i18n.Errorf("%w; %s: %w", err, instead, second)
+	}
+	return tag, nil
+}
+
+// failedPull says why the official image below a base is missing.
+type failedPull struct {
+	cause error
+	at    time.Time
+}
+
+func (f *failedPull) Error() string { return f.cause.Error() }
+
+// Words returns the message.
+func (f *failedPull) Words() i18n.Text { return i18n.FromError(f.cause) }
+
+// Unwrap returns the cause.
+func (f *failedPull) Unwrap() error { return f.cause }
+
+// pullPause is how long a failedPull counts, so that not each machine waits for a silent registry.
+const pullPause = 5 * time.Minute
+
+// pullOfficial pulls the image below a base.
+func (e *Engine) pullOfficial(ctx context.Context, i Image, progress Progress) error {
+	if last, is := e.failedPulls.Load(i.Pull); is && time.Since(last.(*failedPull).at) < pullPause {
+		return last.(*failedPull)
+	}
+	err := e.pull(ctx, i, progress)
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	failed := &failedPull{err, time.Now()}
+	e.failedPulls.Store(i.Pull, failed)
+	return failed
+}

@@ -1,0 +1,40 @@
+package detect
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/model/debian"
+)
+
+// ofBookworm matches the images of Debian 12, and those of a language that is not newer than the one in Debian 12.
+var ofBookworm = regexp.MustCompile(`bookworm|^(python:(2|3\.(\d|1[01]))|node:(\d|1[0-8])|ruby:(2|3\.[01])|` +
+	`php:(7|8\.[0-2])|eclipse-temurin:(\d|1[0-7]))\b`)
+
+// fallbackRelease returns the release for the fallbacks of all stages, because one runs what another has built.
+func fallbackRelease(wanted debian.Release, stages []Stage) debian.Release {
+	if slices.ContainsFunc(stages, func(s Stage) bool { return ofBookworm.MatchString(s.From) }) {
+		return debian.Bookworm
+	}
+	return wanted
+}
+
+// fallbackComment returns the comment that names the packages of a fallback. Each release has its own Java.
+func fallbackComment(r debian.Release, packages []string) string {
+	list := strings.Join(packages, " ")
+	if r == debian.Bookworm {
+		return strings.TrimSpace("# fallback: " + list)
+	}
+	return strings.TrimSpace("# fallback on " + r.String() + ": " + strings.ReplaceAll(list, "openjdk-17-", "default-"))
+}
+
+var fallbackOn = regexp.MustCompile(`(?m)^# fallback on Debian (\d+):`)
+
+// DebianOf returns the Choices.Debian that generates a Dockerfile again.
+func DebianOf(dockerfile string) debian.Release {
+	if found := fallbackOn.FindStringSubmatch(dockerfile); found != nil {
+		return debian.Numbered(found[1])
+	}
+	return debian.Bookworm
+}

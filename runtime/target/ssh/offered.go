@@ -1,0 +1,30 @@
+package ssh
+
+import (
+	"context"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/shellword"
+)
+
+// listOffered prints those of its arguments that are installed, or in the lists of apt (apt-cache(8), show).
+const listOffered = `for name; do ! apt-cache show -- "$name" 2>/dev/null | grep -q '^Version:' || echo " $name"; done`
+
+// Offered returns those of some Debian packages that apt knows on a host; all if it cannot be asked. It only reads.
+func (h *Handler) Offered(ctx context.Context, properties map[string]string, id string, packages []string) []string {
+	s, _ := h.read(properties) // Inspect reports errors
+	for _, on := range s.hosts {
+		if on.ID() != id {
+			continue
+		}
+		c, err := h.connect(ctx, s, on)
+		if err != nil {
+			break
+		}
+		command := shellword.Remote(append([]string{"sh", "-c", listOffered, "sh"}, packages...)...)
+		if text, err := c.run(ctx, command, nil); err == nil {
+			return strings.Fields(text)
+		}
+	}
+	return packages
+}
