@@ -47,6 +47,18 @@ back_up() {
 	((${#failed[@]} == 0)) || fail "no backup of ${failed[*]} was written; the former ones are kept"
 }
 
+# how_to_move PACKAGE VERSION prints how data get to another version of the server.
+how_to_move() {
+	echo "To move them, run roboconf run $1-backup there, then come back with \"folder: $folder/$2;\" in the instance"
+}
+
+# require_backup PACKAGE FILE fails if such a move lacks its backup. The data of each server have that file.
+require_backup() {
+	[[ ! -e ${folder%/*}/data/$2 ]] || compgen -G "$backups/*.[0-9]*.dump" >/dev/null ||
+		fail "${folder%/*} has data, but $backups has no backup, so the server would be empty." \
+			"Go back to that folder and its version, and run roboconf run $1-backup"
+}
+
 # restore_all loads the newest backup of each database into a new server.
 restore_all() {
 	local file name

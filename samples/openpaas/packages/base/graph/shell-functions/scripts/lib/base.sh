@@ -44,10 +44,11 @@ own_folder() {
 	((EUID != 0)) || find -H "$2" ! -user "$1" -exec chown --no-dereference "$1:" {} +
 }
 
-# same_version PRODUCT FOLDER FOUND INSTALLED fails if the data in a folder are of another version than the program.
+# same_version PRODUCT FOLDER FOUND INSTALLED [ADVICE] fails if the data in a folder have another version.
 same_version() {
 	[[ $3 == "$4" ]] || fail "$2 has data of $1 $3, but this machine has $1 $4. The data are unchanged:" \
-		"run version $3 again, or choose another folder"
+		"run version $3 again (for containers, docker.debian in target.properties selects Debian 12 or 13)." \
+		"${5:-To begin without them, choose another folder}"
 }
 
 # mark_version PRODUCT FOLDER INSTALLED is same_version for a server that does not record its version itself.
