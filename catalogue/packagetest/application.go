@@ -289,6 +289,12 @@ func (a *application) useFreePorts() error {
 	return a.edit(edits, nil)
 }
 
+// leaveLab makes recipes behave as in an environment.
+func (a *application) leaveLab() error {
+	const target = "graph/VM/target.properties"
+	return a.write(target, a.read(target)+"docker.option.env.ROBOCONF_LAB = false\n")
+}
+
 func (a *application) load() *load.Result {
 	fsys := os.DirFS(a.dir)
 	return load.Dir(fsys, check.Loading(fsys, load.Options{}), nil)

@@ -41,7 +41,7 @@ type run struct {
 
 // inContainers runs the steps that need machines, then removes those.
 func (t *test) inContainers(ctx context.Context) error {
-	if err := t.app.useFreePorts(); err != nil {
+	if err := errors.Join(t.app.useFreePorts(), t.app.leaveLab()); err != nil {
 		return err
 	}
 	always, disconnect := context.WithCancel(context.WithoutCancel(ctx)) // the removal follows an interruption too

@@ -90,6 +90,7 @@ func (a *Agent) publish(i int32, only string) {
 	in := &a.insts[i]
 	switch groups := a.currentGroups(i); {
 	case in.keepsExports: // the values of its next run count only when that has succeeded
+	case a.servesFailing(i):
 	case len(groups) == 0 || !in.live && (a.hidden(i) || a.stopsSoon(i)):
 		return
 	case !in.live || !sameGroups(in.sent, groups):

@@ -60,15 +60,21 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 		a.serviceReady(i, e.Note)
 	case e.State == ServiceFinished:
 		a.serviceFinished(i)
-	case e.State == ServiceUnready && a.policy(i).Image && (in.process == processStarting || in.otherwiseUnready(e)):
+	case e.State == ServiceUnready && (a.policy(i).Image || e.Listens || a.servesFailing(i)) &&
+		(in.process == processStarting || in.otherwiseUnready(e)):
 		// It goes on, because an interrupted first start of a database leaves data that count as initialised.
 		in.process, in.problem, a.dirty = processUnready, a.serviceFailure(lifecycle.Unready, e), true
+		a.offerFailing(i, e.Listens)
 		a.notify(i, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message, DetailText: in.problem.Text})
 	case e.State == ServiceExited, e.State == ServiceUnready && in.process == processStarting:
 		a.serviceFailed(i, e)
 	case e.State == ServiceUnready && in.process == processReady:
 		in.process, in.problem = processUnready, a.serviceFailure(lifecycle.Unready, e)
-		a.stopServing(i)
+		if e.Listens {
+			a.keepFailing(i)
+		} else {
+			a.stopServing(i)
+		}
 		a.move(i, lifecycle.Starting, message.Why{Kind: message.WhyUnready, Detail: in.problem.Message, DetailText: in.problem.Text})
 	}
 	a.current = inHand

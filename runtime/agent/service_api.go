@@ -35,6 +35,7 @@ type ServiceChanged struct {
 	Cause    lifecycle.Cause `json:",omitzero"`
 	Note     string          `json:",omitempty"` // for the user, with ServiceReady
 	Final    bool            `json:",omitempty"` // with ServiceExited: another start would end in the same way
+	Listens  bool            `json:",omitempty"` // with ServiceUnready in a lab: balancers may send it requests
 }
 
 // ServiceOutput is an event: a service printed complete lines. The effect handler limits the amount.

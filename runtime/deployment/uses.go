@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/sources"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
@@ -180,6 +181,9 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	}
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
+	}
+	if key := platform.VariablePrefix + program.LabVariable; s.Environment == "" && own[key] == "" {
+		own[key] = "true"
 	}
 	m.Properties = own
 	return s.provider.Properties(m, s.opt.Agent), err

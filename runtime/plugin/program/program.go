@@ -13,6 +13,9 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
+// LabVariable is true on the machines of a lab, unless the model sets it.
+const LabVariable = "ROBOCONF_LAB"
+
 // VariablePrefix begins the name of Variable.
 const VariablePrefix = "ROBOCONF_PROGRAM_"
 

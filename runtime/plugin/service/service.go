@@ -26,6 +26,7 @@ type service struct {
 	tail         *tail
 	pumps        []*pump // for the program of an image
 	web          webPort
+	gate         gate
 	endChecks    func()
 	settled      chan struct{} // closed with the first state
 	lingering    []int         // workers that the last reload did not end
@@ -191,7 +192,7 @@ func (v *service) check(ctx context.Context) {
 				return
 			}
 		}
-		switch err := k.check(ctx); {
+		switch err := k.recheck(ctx); {
 		case ctx.Err() != nil || !v.daemon.Alive():
 			return
 		case err == nil:
@@ -209,6 +210,9 @@ func (v *service) check(ctx context.Context) {
 // context ends before.
 func (v *service) starting(ctx context.Context, k *checker) bool {
 	want, rec := v.current()
+	if want.checksOnce() {
+		return v.startingInLab(ctx, k)
+	}
 	most := limit(want.call.Dir, lifecycle.Start, startTimeout)
 	limited, cancel := context.WithDeadline(ctx, rec.Began.Add(most))
 	defer cancel()
@@ -259,7 +263,7 @@ func (v *service) unready(err error) agent.ServiceChanged {
 	r := plugin.Result{Cause: lifecycle.Cause{Output: output}}.Because(reason)
 	return agent.ServiceChanged{
 		Path: v.path, State: agent.ServiceUnready, Error: process.MaskText(reason, want.call.Secrets),
-		Cause: want.locate(at(r, want.call, "ready")).Cause,
+		Cause: want.locate(at(r, want.call, "ready")).Cause, Listens: want.showsErrors() && v.acceptsRequests(),
 	}
 }
 

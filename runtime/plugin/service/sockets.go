@@ -27,6 +27,7 @@ type socket struct {
 // States of sockets (include/net/tcp_states.h).
 const (
 	established = "01"
+	synSent     = "02"
 	synReceived = "03"
 	closeWait   = "08" // the client has closed its side, and may still read
 	listening   = "0A"

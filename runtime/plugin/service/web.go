@@ -102,9 +102,9 @@ func (v *service) watchWeb(ctx context.Context) {
 		case !s.decides:
 		case state == agent.ServiceReady:
 			v.set(v.ready())
-		case state == agent.ServiceUnready:
+		case state == agent.ServiceUnready, want.inLab() && s.answersError() && v.replacesAnother():
 			v.restate(v.unready(err))
-		case !hinted && o.age > hintAfter:
+		case !hinted && (o.age > hintAfter || want.inLab() && s.answersError()):
 			hinted = true
 			v.tail.note("not ready yet: " + problemOf(err).String())
 		}

@@ -86,13 +86,18 @@ func (s *webSearch) due(age time.Duration) (list []*endpoint) {
 	best := cmp.Or(s.chosen, s.best())
 	for _, e := range s.endpoints {
 		again := e == s.chosen && s.decides && !s.serves || s.chosen == nil && e.answer.kind <= silent
-		switch pause := min(max((e.last-e.first)/2, 250*time.Millisecond), 30*time.Second); {
+		switch pause := retryPause(e.last - e.first); {
 		case e.asking, e != best && (s.chosen != nil || best != nil && s.isExpected(best) || s.isDebugger(e)):
 		case e.answer.kind == notAsked, again && age-e.last >= pause:
 			e.asking, list = true, append(list, e)
 		}
 	}
 	return list
+}
+
+// retryPause returns the time until the next request to a program that has failed for some time.
+func retryPause(failing time.Duration) time.Duration {
+	return min(max(failing/2, 250*time.Millisecond), 30*time.Second)
 }
 
 // answered takes the result of a request.
@@ -242,8 +247,18 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	}
 	a.problem, a.guess = i18n.Textf("it answers %s with %d", request, status), false
 	a.fix = i18n.Textf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
-	if status >= http.StatusBadGateway && status <= http.StatusGatewayTimeout {
+	if isUnavailable(status) {
 		return lasted >= unavailableTime, a
 	}
 	return lasted >= errorTime, a
+}
+
+func isUnavailable(status int) bool {
+	return status >= http.StatusBadGateway && status <= http.StatusGatewayTimeout
+}
+
+// answersError reports whether the last answer is an error page that servers do not send while they start.
+func (s *webSearch) answersError() bool {
+	return s.chosen != nil && s.chosen.answer.status >= http.StatusInternalServerError &&
+		!isUnavailable(s.chosen.answer.status)
 }

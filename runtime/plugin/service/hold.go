@@ -1,0 +1,152 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/plugin/process"
+)
+
+// The files with which a balancer holds requests, in the folder of its configuration.
+const (
+	// holdPorts is written by a service that can hold requests. It has the ports of its backends.
+	holdPorts = "hold.ports"
+	// holdSocket is a Unix socket of the agent. The service connects to it before it passes a request on, and waits
+	// until that fails. The agent accepts nothing, and the kernel resets the queue when the socket is closed
+	// (net/unix/af_unix.c, unix_release_sock). So an agent that dies holds no request.
+	holdSocket = "hold.sock"
+)
+
+// requestTime is how long a backend may take for a request before Hold gives up on it. It counts from the request, so an
+// idle WebSocket, a stream of events or a breakpoint delays nothing.
+const requestTime = time.Second
+
+// gate is the socket of one balancer. It is open while any caller holds.
+type gate struct {
+	mu      sync.Mutex
+	holders int
+	socket  net.Listener
+}
+
+// Hold makes new requests wait in the balancers of the machine, and returns when the backends have answered the
+// others. release lets them go, and may be called several times. After an error, nothing is held.
+func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
+	s.mu.Lock()
+	services := slices.Collect(maps.Values(s.watched))
+	s.mu.Unlock()
+	var held []*service
+	release = sync.OnceFunc(func() {
+		for _, v := range held {
+			v.gate.release()
+		}
+	})
+	var ports []string
+	for _, v := range services {
+		want, _ := v.current()
+		if v.exited() {
+			continue
+		}
+		text, err := os.ReadFile(filepath.Join(want.call.ConfigDir, holdPorts))
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err == nil {
+			err = v.gate.hold(filepath.Join(want.call.ConfigDir, holdSocket), want.RunAs)
+		}
+		if err != nil {
+			release()
+			return release, i18n.Errorf("hold the requests of %s: %w", v.path, err)
+		}
+		held, ports = append(held, v), append(ports, strings.Fields(string(text))...)
+	}
+	if len(ports) > 0 {
+		awaitAnswers(ctx, held, ports)
+	}
+	return release, nil
+}
+
+func (g *gate) hold(path, account string) (err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.holders == 0 {
+		_ = os.Remove(path) // an agent that was killed leaves it
+		if g.socket, err = net.Listen("unix", path); err != nil {
+			return err
+		}
+		if err := process.Own(path, account); err != nil {
+			return errors.Join(err, g.socket.Close())
+		}
+	}
+	g.holders++
+	return nil
+}
+
+func (g *gate) release() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.holders--; g.holders == 0 {
+		_ = g.socket.Close() // it is closed also after an error
+	}
+}
+
+// awaitAnswers waits until no recent request is at a backend. A request that has just passed the socket may have no
+// connection yet, but it has one when its thread sleeps.
+func awaitAnswers(ctx context.Context, balancers []*service, ports []string) {
+	ctx, cancel := context.WithTimeout(ctx, requestTime)
+	defer cancel()
+	var threads []int
+	for _, v := range balancers {
+		threads = append(threads, threadsOf(v.daemon.Members())...)
+	}
+	process.Until(ctx, func() bool {
+		threads = slices.DeleteFunc(threads, func(id int) bool { return !process.Busy(id) })
+		return len(threads) == 0 && !slices.ContainsFunc(connections(), func(c connection) bool {
+			return c.sinceSent < requestTime && slices.Contains(ports, strconv.Itoa(int(c.remotePort)))
+		})
+	})
+}
+
+func threadsOf(pids []int) (threads []int) {
+	for _, pid := range pids {
+		entries, _ := os.ReadDir("/proc/" + strconv.Itoa(pid) + "/task") // it may have ended
+		for _, e := range entries {
+			id, _ := strconv.Atoi(e.Name()) // the kernel writes a number
+			threads = append(threads, id)
+		}
+	}
+	return threads
+}
+
+// connection is a TCP connection that is open, or is being opened.
+type connection struct {
+	remotePort uint16
+	sinceSent  time.Duration // 0 if that is not known
+}
+
+// connections returns those of the machine. The tables in /proc are the second choice, because they have no times, and
+// a line for each request of the last minute.
+func connections() []connection {
+	list, err := diagnoseConnections()
+	if err == nil {
+		return list
+	}
+	all, _ := sockets(0, false)
+	for _, s := range all {
+		if _, digits, _ := strings.Cut(s.remote, ":"); s.state == established || s.state == synSent {
+			port, _ := strconv.ParseUint(digits, 16, 16) // the kernel writes a number
+			list = append(list, connection{remotePort: uint16(port)})
+		}
+	}
+	return list
+}

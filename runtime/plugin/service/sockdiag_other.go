@@ -1,0 +1,7 @@
+//go:build !linux
+
+package service
+
+import "errors"
+
+func diagnoseConnections() ([]connection, error) { return nil, errors.ErrUnsupported }
