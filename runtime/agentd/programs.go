@@ -162,10 +162,5 @@ func (p *programs) Run(ctx context.Context, c patch.Command) error {
 }
 
 func (p *programs) Hold(ctx context.Context) (func(), error) {
-	if balancers, has := p.h.services.(interface {
-		Hold(context.Context) (func(), error)
-	}); has {
-		return balancers.Hold(ctx)
-	}
-	return func() {}, nil
+	return p.services.Hold(ctx)
 }

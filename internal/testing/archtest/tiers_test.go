@@ -92,9 +92,10 @@ func TestSeedsAreFixed(t *testing.T) {
 
 // A loop of its own has no limit, or no reason when it fails, or misses a short state.
 func TestOneWayToWait(t *testing.T) {
-	const paced = "e2e/broker/crowd/readers_test.go" // a benchmark whose load has the rate of the console
+	// The loads of these benchmarks have a rate: that of the console, and that of visitors.
+	paced := []string{"e2e/broker/crowd/readers_test.go", "e2e/saves/visitors_linux_test.go"}
 	for name, f := range testFiles(t) {
-		if imports(f, "testing/synctest") || path.Dir(name) == "internal/testing/wait" || name == paced {
+		if imports(f, "testing/synctest") || path.Dir(name) == "internal/testing/wait" || slices.Contains(paced, name) {
 			continue
 		}
 		eachCall(f, func(on, method string, at token.Pos) {

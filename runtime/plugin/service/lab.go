@@ -62,13 +62,6 @@ func (want command) checksOnce() bool {
 	return (kind == model.ReadyHTTP || kind == model.ReadyExec) && want.showsErrors()
 }
 
-// replacesAnother reports whether the process has taken the place of one whose start was over.
-func (v *service) replacesAnother() bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.reported != 0
-}
-
 // startingInLab is starting for a service that shows its errors. It goes on until the check passes. The pauses grow,
 // because the program logs each request.
 func (v *service) startingInLab(ctx context.Context, k *checker) bool {
@@ -128,7 +121,7 @@ func (v *service) patienceWithErrors(ctx context.Context, k *checker) time.Durat
 		return startTimeout
 	case isUnavailable(a.status):
 		return unavailableTime
-	case v.replacesAnother():
+	case want.former != nil: // after a save
 		return 0
 	}
 	return errorTime

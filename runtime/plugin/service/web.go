@@ -102,7 +102,7 @@ func (v *service) watchWeb(ctx context.Context) {
 		case !s.decides:
 		case state == agent.ServiceReady:
 			v.set(v.ready())
-		case state == agent.ServiceUnready, want.inLab() && s.answersError() && v.replacesAnother():
+		case state == agent.ServiceUnready, want.former != nil && s.answersError(): // after a save, at once
 			v.restate(v.unready(err))
 		case !hinted && (o.age > hintAfter || want.inLab() && s.answersError()):
 			hinted = true

@@ -1,0 +1,1 @@
+require("express")().all("/", (_, page) => page.send("VERSION")).listen(process.env.PORT);
