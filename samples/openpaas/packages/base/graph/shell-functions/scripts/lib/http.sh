@@ -17,14 +17,20 @@ check_health() {
 
 # each_backend FUNCTION calls FUNCTION PATH ADDRESS WEIGHT HEALTH HOST... for each import of http-backend. A host is a
 # name in lower case, or * for any. It names and skips an import whose values could break a configuration.
+# A lab also has backends that fail their check. They are skipped while a good one has the same hosts.
 each_backend() {
-	local i key variable path ip port weight health host word words hosts name='[a-z0-9][a-z0-9_-]{0,62}'
+	local i key variable path ip port weight health host failing word words hosts name='[a-z0-9][a-z0-9_-]{0,62}' good=
+	for ((i = 0; i < http_backend_size; i++)); do
+		failing=http_backend_${i}_failing host=http_backend_${i}_host
+		[[ ${!failing-} ]] || good+="<${!host-}>"
+	done
 	for ((i = 0; i < http_backend_size; i++)); do
 		# No process is started here, because each change of a backend reads all of them.
-		for key in path ip port weight health host; do
+		for key in path ip port weight health host failing; do
 			variable=http_backend_${i}_${key/path/name}
 			printf -v $key %s "${!variable-}"
 		done
+		if [[ $failing && $good == *"<$host>"* ]]; then continue; fi
 		read -rd '' -a words <<<"${host//,/ }" || true # at the end of the input
 		hosts=()
 		for word in "${words[@],,}"; do
@@ -39,4 +45,21 @@ each_backend() {
 			echo "$path gets no requests: it needs a port, host names, a health such as /health, and a weight up to 100" >&2
 		fi
 	done
+}
+
+# in_lab tells whether the machine belongs to a lab.
+in_lab() { [[ ${ROBOCONF_LAB-} == true ]]; }
+
+# offer_hold tells the agent of a lab that this balancer can hold requests. It sets hold_socket to the socket that each
+# request has to wait at; that is empty in an environment, and if the path is too long for a socket.
+# shellcheck disable=SC2034 # for the script that reads this file
+offer_hold() {
+	local i port
+	hold_socket=
+	in_lab && [[ $ROBOCONF_CONFIG_DIR =~ ^[A-Za-z0-9/._%+-]{1,85}$ ]] || return 0
+	hold_socket=$ROBOCONF_CONFIG_DIR/hold.sock
+	for ((i = 0; i < http_backend_size; i++)); do
+		port=http_backend_${i}_port
+		echo "${!port-}"
+	done >"$ROBOCONF_CONFIG_DIR/hold.ports"
 }

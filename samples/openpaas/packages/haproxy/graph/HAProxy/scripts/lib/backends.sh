@@ -11,14 +11,15 @@ require buffer_size '[1-9][0-9]{4,7}' 'a number of bytes such as 65536'
 print_check() {
 	local good='[23]..'
 	if [[ $3 == / ]]; then good='[234]..'; fi # many applications have no page there
+	printf 'backend check:%s\n  server %s %s check inter 2s fall 2 rise 1\n' "$1" "$1" "$2"
+	if in_lab; then return; fi # it only connects, so error pages are seen, and nothing is logged
 	cat <<-END
-		backend check:$1
-		  option httpchk
-		  http-check send meth GET uri '$3' ver HTTP/1.1 hdr Host ${4/\*/localhost}
-		  http-check expect rstatus $good
+		  option tcp-check
+		  tcp-check send "GET $3 HTTP/1.1\r\nHost: ${4/\*/localhost}\r\nConnection: close\r\n\r\n"
+		  tcp-check expect rstring '^(HTTP/1.. 1(.+\r\n)+\r\n)*HTTP/1.. $good'
 		  # Reads the body too. Otherwise HAProxy resets the connection, which servers log as an error.
-		  http-check expect ! string roboconf-matches-no-page
-		  server $1 $2 check inter 2s fall 2 rise 1
+		  # With http-check, this line would refuse an empty page (tcpcheck.c, tcpcheck_eval_expect_http).
+		  tcp-check expect ! string roboconf-matches-no-page
 	END
 }
 
@@ -38,10 +39,27 @@ add_backend() {
 	done
 }
 
+# add_hold makes the requests of a lab wait while a save restarts the backends. If the last one has just left, they wait
+# for the next worker, and are passed to that.
+add_hold() {
+	local backend had_backends=
+	if [[ -s $ROBOCONF_CONFIG_DIR/hold.ports ]]; then had_backends=true; fi
+	offer_hold
+	[[ $hold_socket ]] || return 0
+	printf "global\n  lua-load '%s'\n" "${0%/*}/lib/hold.lua"
+	if [[ $had_backends ]] && ((http_backend_size == 0)); then
+		servers[_any]=$'  http-request lua.await_reload\n  http-request deny deny_status 503 unless { stopping }\n'
+		servers[_any]+="  server next 127.0.0.1:$port"$'\n'
+	else
+		for backend in "${!servers[@]}"; do servers[$backend]+=$'  http-request lua.hold\n'; done
+	fi
+}
+
 count=0
 declare -A servers=([_any]='')
 {
 	each_backend add_backend
+	add_hold
 	for backend in "${!servers[@]}"; do printf 'backend %s\n%s' "$backend" "${servers[$backend]}"; done
 } >"$ROBOCONF_CONFIG_DIR/backends.new"
 mv "$ROBOCONF_CONFIG_DIR"/backends.{new,cfg}
