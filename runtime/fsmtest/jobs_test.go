@@ -103,6 +103,7 @@ func TestPatchRunsAJobAgain(t *testing.T) {
 	h.End("/job", agent.Ended{})
 	expect(lifecycle.DeployedStarted, 2)
 	patch()
+	expect(lifecycle.Starting, 3)
 	h.Do(manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Request{Path: "/job"}}}})
 	expect(lifecycle.Starting, 3)
 }
