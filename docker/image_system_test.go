@@ -1,8 +1,13 @@
 package docker
 
 import (
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/debian"
 )
 
@@ -30,5 +35,33 @@ func TestEachSystemHasItsOwnTags(t *testing.T) {
 		if got.Tag != c.want || differs != (got.Tag != c.image.Tag) || differs && got.System() != c.host {
 			t.Errorf("%s on %s gives %s, %t; want %s", c.image.Tag, c.host, got.Tag, differs, c.want)
 		}
+	}
+}
+
+func TestAFailedPullIsReportedAndSpoilsNothing(t *testing.T) {
+	wanted := BaseOf(debian.Trixie).With([]string{"jq"})
+	var loaded atomic.Bool
+	e := engineThat(t, func(w http.ResponseWriter, r *http.Request) {
+		switch at := r.URL.Path; {
+		case r.URL.Query().Has("fromImage"):
+			w.WriteHeader(http.StatusTooManyRequests)
+			_, _ = io.WriteString(w, `{"message":"rate limit"}`)
+		case r.Method != http.MethodGet:
+			t.Errorf("%s %s", r.Method, at)
+		case strings.HasSuffix(at, ":jq/json"), loaded.Load():
+			_, _ = io.WriteString(w, `{"Id":"a"}`)
+		default:
+			http.NotFound(w, r)
+		}
+	})
+	defer func(former func() debian.System) { hostSystem = former }(hostSystem)
+	hostSystem = debian.Bookworm.System
+	var said strings.Builder
+	for _, want := range []string{"roboconf/machine:jq", wanted.Tag} {
+		tag, err := e.Prepare(t.Context(), wanted, func(text i18n.Text) { said.WriteString(text.String()) })
+		if err != nil || tag != want || !strings.Contains(said.String(), "rate limit") {
+			t.Errorf("%s, %v; want %s after %s", tag, err, want, &said)
+		}
+		loaded.Store(true)
 	}
 }
