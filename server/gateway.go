@@ -182,6 +182,9 @@ func status(ctx context.Context, f deployment.Record, q api.None) (api.Status, e
 	if err != nil {
 		return st, err
 	}
+	if st.Running && st.API < revisionsVersion {
+		f.MarkForOldManager(ctx, st.Instances)
+	}
 	ports, err := deployment.Published(ctx, f)
 	return withPorts(st, ports), err
 }

@@ -14,6 +14,9 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 )
 
+// revisionsVersion is the first api.Version whose managers know that secrets have changed.
+const revisionsVersion = 8
+
 // ownerFinder returns the application of a request, which need not be deployed.
 type ownerFinder func() (deployment.Owner, error)
 

@@ -1,6 +1,7 @@
 package deployment
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -97,5 +98,15 @@ func (f Record) markChangedSecrets(list []api.Instance, app api.App) {
 		if i.Condition == "" && i.Unreachable == nil && !i.Unknown && !i.UpdateFailed {
 			i.Condition = "[[state]]outdated"
 		}
+	}
+}
+
+// MarkForOldManager is markChangedSecrets for the status of a manager that knows no revisions.
+func (f Record) MarkForOldManager(ctx context.Context, list []api.Instance) {
+	if all, _ := f.revisions(); len(all) == 0 { // plans report errors
+		return
+	}
+	if app, err := f.App(ctx); err == nil { // the states matter more
+		f.markChangedSecrets(list, app)
 	}
 }

@@ -49,6 +49,7 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 			fixture.Run(t, func(t *testing.T) {
 				s := newSecretStory(t, storedDatabase+blogDatabase)
 				s.Write(files)
+				s.Write(fixture.Files{"commands/copy.commands": "replicate /shop as copy\ndeploy and start all /copy\n"})
 				s.set("db", "first one")
 				s.Up()
 				s.set("db", "first one")
@@ -70,8 +71,8 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 					t.Error("the deployment differs from its text")
 				}
 
-				s.Send(manager.Replicate{Path: "/shop", Name: "copy"})
-				s.succeed(forward, 11)
+				s.Send(manager.RunCommand{Command: "copy"})
+				s.Reach(lifecycle.DeployedStarted, "/copy/app")
 				s.wantOutdated()
 				s.set("db", "third one")
 				s.wantOutdated("/copy/app", "/db/shop", "/shop/app")
