@@ -32,7 +32,9 @@ const laptopBase, tutorialBase = "debian:trixie-slim", "python:3.13-slim"
 
 // bootLaptop starts the engine. With version 2 of control groups, a group with processes cannot delegate controllers
 // (cgroups(7)). A kernel may have only one of the two interfaces of iptables.
-const bootLaptop = `cd /sys/fs/cgroup
+const bootLaptop = `mount --bind /proc/sys/net /proc/sys/net
+for own in /proc/sys/net $(findmnt -ln -t cgroup,cgroup2 -o TARGET); do mount -o remount,bind,rw $own; done
+cd /sys/fs/cgroup
 if [ -e cgroup.controllers ]; then
 	mkdir init; for p in $(cat cgroup.procs); do echo $p >init/cgroup.procs; done
 	for c in $(cat cgroup.controllers); do echo +$c >cgroup.subtree_control; done
@@ -59,8 +61,9 @@ func newEngineHost(t *testing.T) engineHost {
 	}
 	dir := t.TempDir()
 	l := engineHost{socket: "unix://" + dir + "/docker.sock"}
-	l.id = mustPrint(t, exec.Command("docker", "run", "-d", "--init", "--privileged", "-v", "/var/lib/docker",
-		"-v", dir+":/socket", image, "sh", "-c", bootLaptop))
+	l.id = mustPrint(t, exec.Command("docker", "run", "-d", "--init", "--cap-add=SYS_ADMIN", "--cap-add=NET_ADMIN",
+		"--cap-add=SYS_PTRACE", "--security-opt=seccomp=unconfined", "--security-opt=apparmor=unconfined",
+		"-v", "/var/lib/docker", "-v", dir+":/socket", image, "sh", "-c", bootLaptop))
 	t.Cleanup(func() { _ = exec.Command("docker", "rm", "-fv", l.id).Run() })
 	wait.Until(t, "the engine of the laptop", func() error { return l.shell("root", "/", "docker version").Run() })
 	return l

@@ -196,6 +196,7 @@ func (c *component) buildLayer(ctx context.Context, j *job, l mountLayer, dir st
 	}
 	defer os.Remove(filepath.Join(dir, emptyFolder))
 	b := docker.Build{Context: dir, Whole: true, Platform: c.platform, Text: l.dockerfile(c.tag, c.config.User)}
+	b.Dockerfile = filepath.Join(dir, "Dockerfile") // the name for Text
 	id, err = j.engine.Build(ctx, b, j.tags, j.progress)
 	if _, failed := errors.AsType[*docker.BuildError](err); failed && l.hidden != nil { // the image may have no rm
 		l.hidden = nil
