@@ -95,10 +95,16 @@ require("http").createServer((_, response) => response.end(page)).listen(process
 	p.write(".env", "MODE=two\nAPI_KEY=hunter2-of-the-file\n")
 	apply(`^two\|hunter2-of-the-file\|$`)
 	said += p.run("roboconf", "config", "set", "MODE={\"a\": \"$(ip) {{ip}}\"}\n")
-	set := p.command("roboconf", "config", "set", "--secret", "PEM")
-	set.Stdin = strings.NewReader("hunter2-first\nhunter2-second\n")
-	p.must(set.Run())
+	store := func(value string) {
+		set := p.command("roboconf", "config", "set", "--secret", "PEM")
+		set.Stdin = strings.NewReader(value)
+		p.must(set.Run())
+	}
+	store("hunter2-first\nhunter2-second\n")
 	apply(`^\Q{"a": "$(ip) {{ip}}"}\E\n\|hunter2-of-the-file\|hunter2-first\nhunter2-second$`)
+	store("hunter2-next")
+	p.withVisitor(func() { said += p.up() })
+	p.expect(p.get("/"), `\|hunter2-next$`)
 
 	image := strings.TrimSpace(p.run("docker", "inspect", "--format={{.Image}}", p.container("web")))
 	said += p.run("docker", "inspect", image) + p.run("roboconf", "logs") + p.run("roboconf", "status", "--json") +

@@ -89,9 +89,19 @@ func VariablesIn(f *properties.File) Variables {
 	return all
 }
 
-// Line returns the line of a properties file that gives a key any value, without a finding.
+// controlCodes writes control characters so that checks do not take them for the backslashes of a path.
+var controlCodes = strings.NewReplacer(`\\`, `\\`, `\t`, `\u0009`, `\n`, `\u000a`, `\f`, `\u000c`, `\r`, `\u000d`)
+
+// CanStore reports whether a file keeps a value as it is. Readers drop some invisible characters, which come with
+// pasted text.
+func CanStore(value string) bool {
+	v := Variable{Name: "A"}
+	return VariablesIn(properties.Parse(Line(v.Key(), value)))[v] == value
+}
+
+// Line returns the line of a properties file that gives a key a value, without a finding.
 func Line(key, value string) string {
-	line := properties.Escape(javaprops.Encode(key, value, ""))
+	line := properties.Escape(controlCodes.Replace(javaprops.Encode(key, value, "")))
 	if value != "" && strings.HasSuffix(line, " \n") { // editors remove such a blank
 		line = strings.TrimSuffix(line, " \n")
 		if value == " " {

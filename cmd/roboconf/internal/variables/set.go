@@ -154,6 +154,9 @@ func (sc *scope) check(list []assignment) error {
 			return i18n.Errorf("%q cannot be the name of a variable; use letters, digits and _, without ROBOCONF_ first", a.name)
 		case !utf8.ValidString(a.value) || strings.ContainsRune(a.value, 0):
 			return i18n.Errorf("the value of %s is not text in UTF-8; encode it, as with base64", a.name)
+		case !a.secret && !config.CanStore(a.value):
+			return i18n.Errorf("the value of %s has an invisible character that its file would lose; remove it, "+
+				"or use --secret", a.name)
 		case len(a.name+"="+a.value) >= environ.MaxVariable:
 			return i18n.Errorf("the value of %s has more than %d KiB", a.name, environ.MaxVariable>>10)
 		case len(sc.users(a.name)) == 0:
