@@ -45,14 +45,8 @@ func (f Fallback) on(base Image) Image {
 
 // PrepareFallback makes the image of a fallback unless the engine has it. It returns its name, and what it has.
 func (e *Engine) PrepareFallback(ctx context.Context, f Fallback, progress Progress) (name, has string, err error) {
-	base := BaseOf(f.Debian)
-	i := f.on(base)
-	if name, err = e.Existing(ctx, i); err != nil {
-		return "", "", err
-	}
-	// A substitute serves until the engine has the official image, because the caller has just found no registry.
-	official, err := e.Has(ctx, base.On.Tag)
-	if err == nil && (name == "" || official) {
+	i := f.on(BaseOf(f.Debian))
+	if name, err = e.Existing(ctx, i); err == nil && name == "" { // the caller has just found no registry
 		name, err = e.Prepare(ctx, i, progress)
 	}
 	if err != nil {

@@ -68,15 +68,22 @@ func (i Image) substitute(host debian.System) (_ Image, differs bool) {
 	return i, differs
 }
 
-// Existing returns the tag of an image, or of its substitute if the engine has only that; "" if it has neither.
+// Existing returns the tag of an image; "" if the engine lacks it. A substitute counts until the engine has something
+// on which the image itself can be built.
 func (e *Engine) Existing(ctx context.Context, i Image) (string, error) {
-	other, _ := i.substitute(hostSystem())
-	for _, tag := range []string{i.Tag, other.Tag} {
-		if there, err := e.Has(ctx, tag); err != nil || there {
-			return tag, err
+	if there, err := e.Has(ctx, i.Tag); err != nil || there {
+		return i.Tag, err
+	}
+	other, differs := i.substitute(hostSystem())
+	if !differs {
+		return "", nil
+	}
+	for on := i.On; on != nil; on = on.On {
+		if there, err := e.Has(ctx, on.Tag); err != nil || there {
+			return "", err
 		}
 	}
-	return "", nil
+	return e.Existing(ctx, other)
 }
 
 // prepareOrSubstitute prepares an image, or its substitute if no registry or no mirror answers for it.

@@ -62,6 +62,9 @@ func TestAFailedPullIsReportedAndSpoilsNothing(t *testing.T) {
 		if err != nil || tag != want || !strings.Contains(said.String(), "rate limit") {
 			t.Errorf("%s, %v; want %s after %s", tag, err, want, &said)
 		}
+		if tag, err := e.Existing(t.Context(), wanted); err != nil || tag != want {
+			t.Errorf("%s exists, %v; want %s", tag, err, want)
+		}
 		loaded.Store(true)
 	}
 }
