@@ -28,8 +28,8 @@ const (
 	holdSocket = "hold.sock"
 )
 
-// requestTime is how long a backend may take for a request before Hold gives up on it. It counts from the request, so an
-// idle WebSocket, a stream of events or a breakpoint delays nothing.
+// requestTime is how long a backend may take for a request before Hold gives up on it. It counts from the request, so
+// an idle WebSocket, a stream of events or a breakpoint delays nothing.
 const requestTime = time.Second
 
 // gate is the socket of one balancer. It is open while any caller holds.
