@@ -166,12 +166,14 @@ func (c program) composeWatch(p project) func() {
 	return func() {}
 }
 
-// Without init, Node.js would ignore SIGTERM as process 1, and each restart would take 10 s.
+// Without init, Node.js would ignore SIGTERM as process 1, and each restart would take 10 s. With the user of the image,
+// a sync fails on older engines: "getent unable to find entry".
 const (
 	webService = `services:
   web:
     build: {context: %[1]s, dockerfile: roboconf/Dockerfile, target: %[2]q, labels: [%[1]s]}
     init: true
+    user: root
     ports: ["127.0.0.1:%[3]d:8000"]
     environment: [PORT=8000, "DATABASE_URL=postgresql://postgres:secret@db/postgres"]
     develop:
