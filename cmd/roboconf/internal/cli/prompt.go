@@ -20,8 +20,8 @@ func CanAsk(s Streams) bool {
 
 // Confirm asks a question. Without a terminal, the user has to add --yes.
 func Confirm(ctx context.Context, s Streams, question i18n.Text) error {
-	f, is := s.In.(*os.File)
-	if !is || !IsTerminal(s.In) {
+	f := TerminalOf(s.In)
+	if f == nil {
 		return i18n.Errorf("this is no terminal; add --yes")
 	}
 	fmt.Fprint(s.Err, s.Text("%s [y/N] ", question))

@@ -112,7 +112,7 @@ func confirmOwners(ctx context.Context, s cli.Streams, c *client.Client, names [
 		case v.Foreign:
 			foreign = true
 			s.Say("the volume %s belongs to the user %s (%s)", v.Name, v.User, deploymentOf(v))
-		case v.Owner == "" && !v.Cloud && !v.Own && cli.IsTerminal(s.In):
+		case v.Owner == "" && !v.Cloud && !v.Own && cli.TerminalOf(s.In) != nil:
 			unknown = true
 			s.Say("the volume %s does not name its user, and may not be yours", v.Name)
 		}
