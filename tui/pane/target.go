@@ -37,7 +37,7 @@ func (t Target) Actions(id string) []Action {
 		wish("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
 			Operate{Op: manager.Restart{Path: t.Path}}),
 		wish("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
-		wish("shell", "x", "Shell in an instance", t.closed(), Shell{Path: t.Path}),
+		wish("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),
 		wish("browse", "b", "Open in the browser", t.mute(), Browse{Path: t.Path}),
 		wish("break", "!", "Faults of its machine", t.unmade(), t.faults(s)),
 	}

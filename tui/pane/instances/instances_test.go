@@ -134,7 +134,7 @@ func TestKeysAskTheRun(t *testing.T) {
 		{"/app2/tomcat/guestbook", "u", "Undeploy: it is not deployed"},
 		{"/app1/tomcat/guestbook", "w", "why /app1/tomcat/guestbook"},
 		{"/app1", "delete", "delete /app1"},
-		{"/app1", "x", "Shell in an instance: simulated machines have no shell; use the lab"},
+		{"/app1", "x", "Shell on its machine: simulated machines have no shell; use the lab"},
 		{"/app1", "!", "faults of /app1"},
 		{"/app1", "y", ""},
 	} {

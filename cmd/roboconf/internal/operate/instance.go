@@ -27,7 +27,7 @@ func instancesNamed(st api.Status, name string) ([]api.Instance, error) {
 		func(i api.Instance) bool { return exact(i) && !isNested(st, i) },
 		func(i api.Instance) bool { return numbered(i) && !isNested(st, i) },
 		exact, numbered, // a binding comes after the program whose name it has
-		func(i api.Instance) bool { return strings.EqualFold(i.Component, name) },
+		func(i api.Instance) bool { return name != "" && strings.EqualFold(i.Component, name) },
 	} {
 		named := filter(st.Instances, matches)
 		var found []api.Instance
