@@ -28,7 +28,7 @@ func newProject(t *testing.T) project {
 		"descriptor/application.properties", "name = shop\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
 		"descriptor/application.rollout", rollout.Starter,
 		graphFile, "VM {\n\tinstaller: target;\n}\n",
-		"graph/VM/target.properties", "id = shop-docker\nname = Containers\nhandler = docker\n",
+		"graph/VM/target.properties", "id = shop-docker\nname = Containers\nhandler = docker\ndocker.debian = 13\n",
 	)
 	for _, name := range []string{"instances", "commands", "rules.autonomic", "probes"} {
 		if err := os.Mkdir(filepath.Join(p.dir, name), 0o755); err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 func TestInitKeepsTheReleaseOfItsFirstRun(t *testing.T) {
-	root := t.TempDir()
+	root := filepath.Join(t.TempDir(), "shop")
 	files := map[string]string{"Procfile": "web: gunicorn app:app\n", "requirements.txt": "gunicorn\n", "app.py": "\n"}
 	if err := writeAll(root, files); err != nil {
 		t.Fatal(err)

@@ -54,7 +54,7 @@ func TestPropose(t *testing.T) {
 	}, propose(t, h, nil)); diff != "" {
 		t.Error(diff)
 	}
-	for size, sku := range map[string]string{"standard_b2pls_v2": ":12-arm64:", "Standard_A2_v2": ":12:"} {
+	for size, sku := range map[string]string{"standard_b2pls_v2": ":13-arm64:", "Standard_A2_v2": ":13:"} {
 		p := propose(t, h, target.Answers{target.TopicSize: size, target.TopicSubscription: "development"})
 		if err := h.Probe(t.Context(), p); err != nil || !strings.Contains(p[keyImage], sku) {
 			t.Errorf("%s: %v, %v", size, p, err)

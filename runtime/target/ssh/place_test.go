@@ -46,7 +46,12 @@ func TestChoiceOfHosts(t *testing.T) {
 			wishes = append(wishes, s.wish(scope))
 		}
 		p := Placement{Domain: "here", App: "shop", Leaving: []string{"/old"}}
-		if got := fmt.Sprint(p.choose(wishes, tt.answers)); got != tt.want {
+		choices, shortages := p.choose(wishes, tt.answers)
+		hosts := map[string]string{}
+		for scope, c := range choices {
+			hosts[scope] = fmt.Sprintf("{%s %t}", c.Host, c.Certain)
+		}
+		if got := fmt.Sprint(hosts, shortages); got != tt.want {
 			t.Errorf("%s:\n got %s\nwant %s", tt.machines, got, tt.want)
 		}
 	}
