@@ -98,7 +98,7 @@ func (f Finder) build(ctx context.Context, p Program, processor string) (string,
 // at another version by now.
 func (s Source) compile(ctx context.Context, out, processor string) error {
 	steps := [][]string{{
-		"go", "build", "-trimpath", "-ldflags", "-s -w -X main.version=" + s.Version, "-o", out,
+		"go", "build", "-trimpath", "-buildvcs=auto", "-ldflags", "-s -w -X main.version=" + s.Version, "-o", out,
 		"./cmd/" + filepath.Base(out),
 	}}
 	dir := s.Dir

@@ -11,6 +11,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/linuxbin"
+	"github.com/roboconf/workbench/model/debian"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/broker/rabbit"
 )
@@ -108,8 +109,8 @@ func (h Host) packages(ctx context.Context, e Engine) api.Requirement {
 		n.Found = withoutEngine
 		return n
 	}
-	base := docker.Base()
-	images := []string{base.Tag, base.On.Tag}
+	base := docker.BaseOf(debian.Newest)
+	images := []string{base.Tag, base.On.Tag, docker.Base().Tag, docker.Base().On.Tag}
 	at := slices.IndexFunc(images, func(tag string) bool {
 		there, _ := e.Has(ctx, tag) // an error counts as missing
 		return there
