@@ -47,16 +47,17 @@ func imageTexts() map[string]i18n.Text {
 		image.KeyWeb:                 "The port of the container that should serve HTTP. A path may follow: `8000/health`.",
 		image.KeyWebHost:             "The host name that visitors use, for the check of `web`. The default is `127.0.0.1`.",
 		image.KeyLocalhost:           "Ports of `localhost` in the container that lead to other machines: `5432:db:5432`.",
-		image.KeyWatch:               "What a save does in a lab, as in Compose: `sync+restart ./src:/app/src`, `rebuild ./lib`, `ignore ./docs`.",
-		image.KeyWatchInclude:        "Patterns of the only files that the rule of this name takes.",
-		image.KeyWatchIgnore:         "Patterns of the files that the rule of this name leaves out.",
-		image.KeyWatchExec:           "The command of the rule `sync+exec` of this name.",
-		image.KeyPorts:               "Published ports, as in Compose: `8080:80`.",
-		image.KeyVolumes:             "Mounts and volumes, as in Compose: `./src:/app`, `data:/var/lib/db`.",
-		image.KeyHostname:            "The host name in the container.",
-		image.KeyAliases:             "More names by which other containers reach it, separated by commas.",
-		image.KeyLabel:               "A label of the container.",
-		image.KeyOption:              "An option of the container, such as `option.memory = 512m`.",
+		image.KeyWatch: "What a save does in a lab, as in Compose: `sync+restart ./src:/app/src`, " +
+			"`rebuild ./lib`, `ignore ./docs`.",
+		image.KeyWatchInclude: "Patterns of the only files that the rule of this name takes.",
+		image.KeyWatchIgnore:  "Patterns of the files that the rule of this name leaves out.",
+		image.KeyWatchExec:    "The command of the rule `sync+exec` of this name.",
+		image.KeyPorts:        "Published ports, as in Compose: `8080:80`.",
+		image.KeyVolumes:      "Mounts and volumes, as in Compose: `./src:/app`, `data:/var/lib/db`.",
+		image.KeyHostname:     "The host name in the container.",
+		image.KeyAliases:      "More names by which other containers reach it, separated by commas.",
+		image.KeyLabel:        "A label of the container.",
+		image.KeyOption:       "An option of the container, such as `option.memory = 512m`.",
 	}
 }
 
