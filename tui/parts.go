@@ -61,6 +61,7 @@ type opener interface {
 // follower applies saved or changed files to the run.
 type follower interface {
 	applySaved()
+	followsSources() bool
 	followText()
 }
 

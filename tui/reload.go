@@ -199,3 +199,9 @@ func (rs *runs) reloaded(r *request, p live.Plan, err error) {
 	}
 	rs.showRun() // a failed instance replaces the message
 }
+
+// followsSources reports whether the open lab takes the saves in sources of recipes without a plan.
+func (m *Model) followsSources() bool {
+	saver, is := m.runs.lab.(live.Saver)
+	return is && m.runs.liveReload() && saver.FollowsSources()
+}

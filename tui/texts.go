@@ -3,6 +3,7 @@ package tui
 import (
 	"errors"
 	"io/fs"
+	"path"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -223,6 +224,9 @@ func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, 
 
 // needsPlan reports whether a lab does not follow a file by itself.
 func (tx *texts) needsPlan(file string) bool {
+	if r := tx.snap.Result; tx.followsSources() && path.Clean(r.Base) == "." && !r.Stored()(file, false) {
+		return false
+	}
 	return !sources.OnlyOfImages(tx.ws.Dir(), tx.snap.Result, file)
 }
 
@@ -232,7 +236,7 @@ func (tx *texts) diskChanged(d Disk) {
 		return
 	}
 	tx.later(tx.rescan(tx.ws))
-	if d.Source { // the workspace has neither hidden files nor those outside of it
+	if d.Source && !tx.followsSources() { // the workspace has neither hidden files nor those outside of it
 		tx.applySaved()
 	}
 	if tx.cfg.Watch != nil {

@@ -30,7 +30,7 @@ type Program struct {
 func (a *Agent) Programs(now time.Time) (list []Program) {
 	for _, i := range a.order {
 		if in := &a.insts[i]; in.parent >= 0 && in.state != lifecycle.NotDeployed &&
-			(a.policy(i).Service() || a.policy(i).Job) {
+			in.state != lifecycle.Deploying && (a.policy(i).Service() || a.policy(i).Job) {
 			list = append(list, Program{a.view(i), a.phase(i, now), in.problem})
 		}
 	}

@@ -10,6 +10,7 @@ import (
 // Saves brings the saved files of a project into the containers of its lab. Only Close may take long.
 type Saves interface {
 	Pause(bool)
+	FollowsSources() bool
 	Migrate()
 	Close()
 }
@@ -41,3 +42,6 @@ func (r *Run) Migrate() {
 		r.session.Migrate()
 	}
 }
+
+// FollowsSources implements live.Saver.
+func (r *Run) FollowsSources() bool { return r.session != nil && r.session.FollowsSources() }

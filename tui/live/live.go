@@ -76,6 +76,8 @@ type Lab interface {
 type Saver interface {
 	// FollowSaves turns that on or off, and returns the saves since the last call.
 	FollowSaves(on bool) []present.Save
+	// FollowsSources reports whether that includes the sources of recipes.
+	FollowsSources() bool
 	// Migrate runs the jobs of the project again. The result is among the saves.
 	Migrate()
 }

@@ -26,9 +26,16 @@ type Route struct {
 	Rules   []Rule
 	// Shared are the folders in which any component of the application can write.
 	Shared []string
+	// Recipe is set if machines have the files of Context in a recipe, not in an image. Places are relative then.
+	Recipe *Recipe
 	// Image and Reloads are known after a build.
 	Image   string
 	Reloads Reloads
+}
+
+// Recipe describes a source that is part of a recipe.
+type Recipe struct {
+	Lacks func(name string) bool // reports whether a file is left out
 }
 
 // Source is a folder with the files that count in it.
@@ -127,12 +134,14 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 
 func (r *Route) byBuild(file string) Effect {
 	name, is := Inside(r.Context, file)
-	if !is {
+	if !is || r.Recipe != nil && r.Recipe.Lacks(name) {
 		return Effect{}
 	}
 	fate := dockerfile.Fate{Read: true}
 	if r.Flow != nil {
 		fate = r.Flow.Of(name)
+	} else if r.Recipe != nil {
+		fate = dockerfile.Fate{Places: []dockerfile.Place{{Path: name}}}
 	}
 	switch {
 	case aboutProject.MatchString(name):

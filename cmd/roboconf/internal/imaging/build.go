@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/roboconf/workbench/model/load"
+
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -39,7 +41,7 @@ func HasImages(t *template.Template) bool { return t != nil && len(t.UsedImages(
 
 // RunSaved is run for the files as they are now. The plan reports invalid ones.
 func (b Build) RunSaved(ctx context.Context) error {
-	if !build.MayHaveImages(b.Dir) {
+	if !build.MayHaveImages(b.Dir) && (b.Observer == nil || !load.MayHaveGitSources(os.DirFS(b.Dir))) {
 		return nil
 	}
 	t, _ := template.Read(b.Dir)
@@ -48,7 +50,7 @@ func (b Build) RunSaved(ctx context.Context) error {
 
 // Run writes the lock of the images. It does nothing if the machines cannot run images, or only simulate recipes.
 func (b Build) Run(ctx context.Context, t *template.Template) error {
-	if !needsLock(t) {
+	if b.Observer = b.observeRecipes(ctx, t); !needsLock(t) {
 		return nil
 	}
 	root, err := deployment.Root(os.Getenv)
@@ -99,7 +101,7 @@ func (b Build) request(t *template.Template) build.Request {
 	return build.Request{
 		Template: t, Source: source, Project: deployment.ProjectOf(source), Environment: b.Environment,
 		Shell: os.LookupEnv, Seal: seal, Allow: reach.Consent(b.Dir, b.Trust), Progress: b.Progress,
-		Observer: b.Observer,
+		Observer:  b.Observer,
 		Variables: changes.Variables,
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // Watch brings saves into the lab of a client. The session must be the Observer of its builds.
@@ -89,6 +90,7 @@ func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool
 		for _, i := range st.Instances {
 			if !i.Machine && model.Within(i.Path, r.Path) {
 				found := saves.Instance{Path: i.Path, Component: i.Component, Job: i.Job, Failed: i.Problem != ""}
+				found.Outdated = i.Upgrade != ""
 				m.Instances = append(m.Instances, found)
 			}
 		}
@@ -148,7 +150,11 @@ func (l *lab) OpenStage(ctx context.Context, component, stage string) (saves.Scr
 // Restore undoes what saves have copied into the containers that a plan for a lab keeps. They would otherwise run other
 // files than their release has.
 func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error {
-	if b.Environment != "" || p.New || !build.MayHaveImages(b.Dir) {
+	if b.Environment != "" || p.New {
+		return nil
+	}
+	copied := sources.CopiedOf(b.Dir)
+	if copied == nil && !build.MayHaveImages(b.Dir) {
 		return nil
 	}
 	l := &lab{Build: b, c: c}
@@ -161,7 +167,7 @@ func (b Build) Restore(ctx context.Context, c *client.Client, p api.Plan) error 
 	for _, m := range machines {
 		is, unknown := l.engine.Patched(ctx, m.Container)
 		replaced := slices.ContainsFunc(p.Steps, func(s api.Step) bool { return s.Path == m.Path && s.Destroy })
-		if err = cmp.Or(err, unknown); is && !replaced {
+		if err = cmp.Or(err, unknown); is && !replaced && !renewsSources(p, m, copied) {
 			patched = append(patched, m.Container)
 		}
 	}

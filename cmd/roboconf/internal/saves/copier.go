@@ -31,6 +31,9 @@ type machine struct {
 	conn Container
 	err  error // why conn is nil
 	has  int   // the last save that it has got; 0 if it may have any files
+
+	programs []patch.Program // nil unless it has the source of a recipe
+	owed     bool            // it gets what it lacks also without another save
 }
 
 // round brings the containers up to a save, and collects what happened.
@@ -57,7 +60,9 @@ func each[T any](list []T, f func(T)) {
 // begin follows a build.
 func (c *copier) begin(ctx context.Context, routes []*route.Route) {
 	for _, m := range c.machines {
-		m.has = 0
+		if m.owed = true; m.programs == nil {
+			m.has = 0
+		}
 	}
 	before := c.compilers
 	c.compilers = map[string]*compiler{}
@@ -138,8 +143,9 @@ func (c *copier) play(ctx context.Context, r *round) {
 		}
 		return
 	}
+	c.findPrograms(ctx, r.routes)
 	tasks := c.tasks(r)
-	if r.Rebuild || !asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 }) {
+	if r.Rebuild || !asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed }) {
 		return // a save that has failed is tried again with the next one
 	}
 	if c.compile(ctx, r, tasks) {
@@ -163,7 +169,8 @@ func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 
 func (r *round) needsBuild() bool {
 	return slices.ContainsFunc(r.routes, func(of *route.Route) bool {
-		return of.Image == "" || slices.ContainsFunc(r.since(r.built, of), func(c change) bool { return c.Rebuild })
+		return of.Image == "" && !isRecipe(of) ||
+			slices.ContainsFunc(r.since(r.built, of), func(c change) bool { return c.Rebuild })
 	})
 }
 
@@ -175,6 +182,10 @@ func (c *copier) tasks(r *round) (tasks []*task) {
 			for _, i := range m.Instances {
 				switch wanted := concerned || r.migrate && i.Job; {
 				case i.Component != of.Component || len(of.Sources) == 0:
+				case isRecipe(of):
+					if t := c.recipeTask(r, m, i, of, wanted); t != nil {
+						tasks = append(tasks, t)
+					}
 				case m.Image == of.Image && m.conn != nil:
 					t := &task{Instance: i, machine: m, route: of, changes: r.since(m.has, of), after: r.after}
 					if len(t.changes) > 0 || m.has == 0 || wanted {

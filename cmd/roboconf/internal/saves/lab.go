@@ -30,11 +30,13 @@ type Machine struct {
 type Instance struct {
 	Path, Component string
 	Job, Failed     bool
+	Outdated        bool // it lacks the files of the last release
 }
 
 // Container is a *patch.Conn.
 type Container interface {
 	Apply(ctx context.Context, files []patch.File) (patch.Result, error)
+	Programs(ctx context.Context) ([]patch.Program, error)
 	Reset(ctx context.Context) (changed bool, err error)
 	Restart(ctx context.Context, instances ...string) (patch.Outcome, error)
 	Settled(ctx context.Context, instances ...string) (patch.Outcome, error)

@@ -30,6 +30,7 @@ type Session struct {
 	work    sync.WaitGroup
 
 	paused, migrate atomic.Bool
+	recipes         atomic.Bool // see FollowsSources
 
 	mu       sync.Mutex
 	files    files
@@ -134,6 +135,7 @@ func (s *Session) Built(routes []*route.Route) {
 
 func (s *Session) follow(routes []*route.Route) {
 	s.routes = routes
+	s.recipes.Store(slices.ContainsFunc(routes, isRecipe))
 	s.tell(s.files.follow(s.ctx, routes))
 }
 

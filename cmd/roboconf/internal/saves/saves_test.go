@@ -272,3 +272,29 @@ func TestContainersFollowRandomChanges(t *testing.T) {
 		}
 	}
 }
+
+func (c *container) Programs(context.Context) ([]patch.Program, error) {
+	return []patch.Program{{Path: "/m/" + c.id, Source: "/files"}}, nil
+}
+
+func TestSourceOfARecipeIsCopied(t *testing.T) {
+	l := start(t)
+	routes := l.routes("")
+	for _, r := range routes {
+		r.Flow, r.Recipe = nil, &route.Recipe{Lacks: func(name string) bool { return name == "main.graph" }}
+	}
+	l.Building(routes)
+	l.Built(routes)
+	l.write("main.graph", "1")
+	l.write("migrate.sh", "1")
+	l.want("saved migrate.sh: ran job, restarted web in 0.00 s", "job hold web release")
+	l.Building(routes)
+	l.Built(routes)
+	l.write("app.js", "2")
+	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+	if has := l.held("web"); len(has) != 2 || has["/files/app.js"] != "2" || !l.FollowsSources() {
+		t.Errorf("web has %q", has)
+	}
+	l.write(".env", "1")
+	l.want("rebuild", "")
+}

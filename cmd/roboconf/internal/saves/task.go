@@ -71,7 +71,7 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	if err == nil && len(files) > 0 {
 		result, err = m.conn.Apply(ctx, files)
 	}
-	if m.has = max(m.has, 1); err == nil { // otherwise it gets all again with the next save
+	if m.has, m.owed = max(m.has, 1), false; err == nil { // otherwise it gets all again with the next save
 		m.has = save
 	}
 	slices.Sort(result.Changed)

@@ -19,7 +19,6 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
-	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // runner is a roboconf up that is connected to the manager of its deployment.
@@ -231,7 +230,7 @@ func (u *runner) work(ctx context.Context) error {
 	if u.watch { // before the files are read: applying them may take long
 		watching, stop := context.WithCancel(ctx)
 		defer stop()
-		looks = watch.StartScoped(watching, u.dir, sources.ScopeWithoutImages)
+		looks = watch.StartScoped(watching, u.dir, u.scope)
 		<-looks // the watch is active
 	}
 	if !u.done {

@@ -1,0 +1,72 @@
+package saves
+
+import (
+	"context"
+	"errors"
+	"path"
+	"slices"
+
+	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/build/route"
+	"github.com/roboconf/workbench/runtime/patch"
+)
+
+// A source that is part of a recipe has a folder for each instance. A plan changes those in place, so no image tells
+// which files an instance has. It gets saves unless it is outdated or a rollout is under way.
+
+func isRecipe(r *route.Route) bool { return r.Recipe != nil }
+
+// FollowsSources reports whether the session handles the saves in sources of recipes. Otherwise each one needs a plan.
+func (s *Session) FollowsSources() bool { return s.recipes.Load() }
+
+// findPrograms asks the machines with such sources for their folders. One with other instances gets all saves again.
+func (c *copier) findPrograms(ctx context.Context, routes []*route.Route) {
+	ctx, cancel := context.WithTimeout(ctx, answerLimit)
+	defer cancel()
+	hasSource := func(i Instance) bool {
+		return slices.ContainsFunc(routes, func(r *route.Route) bool { return isRecipe(r) && r.Component == i.Component })
+	}
+	each(c.machines, func(m *machine) {
+		if m.conn == nil || !slices.ContainsFunc(m.Instances, hasSource) {
+			return
+		}
+		before := m.programs
+		if m.programs, m.err = m.conn.Programs(ctx); m.err != nil {
+			m.close()
+		} else if !slices.Equal(before, m.programs) {
+			m.has = min(m.has, 1)
+			m.owed = true
+		}
+	})
+}
+
+// recipeTask returns what an instance with such a source lacks; nil for nothing, or if it cannot get that now.
+func (c *copier) recipeTask(r *round, m *machine, i Instance, of *route.Route, wanted bool) *task {
+	at := slices.IndexFunc(m.programs, func(p patch.Program) bool { return p.Path == i.Path })
+	t := &task{Instance: i, machine: m, route: of, changes: r.since(m.has, of), after: r.after}
+	switch {
+	case !c.changing && (i.Outdated || errors.Is(m.err, patch.ErrOlderAgent)):
+		r.Rebuild = r.Rebuild || wanted
+		return nil
+	case c.changing || m.conn == nil || at < 0:
+		if m.owed = true; wanted {
+			r.Add(present.Waits, i.Path)
+		}
+		return nil
+	case !wanted && m.has != 0 && (len(t.changes) == 0 || r.awaitsPlan(t.changes)):
+		return nil
+	}
+	for _, change := range t.changes {
+		for k, p := range change.Places {
+			change.Places[k] = dockerfile.Place{Path: path.Join(m.programs[at].Source, p.Path), Owner: m.programs[at].Owner}
+		}
+	}
+	return t
+}
+
+// awaitsPlan reports whether the plan after the last build brings all of some changes.
+func (r *round) awaitsPlan(changes []change) bool {
+	return slices.ContainsFunc(changes, func(c change) bool { return c.Rebuild }) &&
+		!slices.ContainsFunc(changes, func(c change) bool { return c.save > r.built })
+}
