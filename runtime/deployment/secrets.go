@@ -146,7 +146,8 @@ func (f Record) grantedSecrets() []string {
 	if err != nil {
 		return nil
 	}
-	ofManager := slices.Concat(f.targetSecrets(), secret.NamesIn(slices.AppendSeq(os.Environ(), maps.Values(p.All()))...))
+	settings := slices.AppendSeq(os.Environ(), maps.Values(p.All())) // the variables have the password of the broker
+	ofManager := slices.Concat(f.targetSecrets(), secret.NamesIn(settings...))
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofManager, name) })
 }
 

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/roboconf/workbench/internal/config"
@@ -63,7 +64,8 @@ func TestChangedSecretIsRolledOut(t *testing.T) {
 				s.wantPassword("second one")
 				s.wantOutdated()
 				s.wantOnlyOn("second one", "/db", "/shop")
-				if n := s.recipes.Counts(); n["undeploy /db/shop"] > 0 || n["start /db/blog"] > 1 || n["deploy /db/shop"] != 2 {
+				n := s.recipes.Counts()
+				if n["undeploy /db/shop"] > 0 || n["start /db/blog"] > 1 || n["deploy /db/shop"] != 2 {
 					t.Errorf("the recipes ran %v", n)
 				}
 				text, err := deployment.ReadTemplate(s.Source, "")
@@ -106,7 +108,8 @@ func TestWrongSecretStopsItsRollout(t *testing.T) {
 		if s.update(updateOptions{OrBack: true}).err == nil {
 			t.Error("the rollout succeeded")
 		}
-		time.Sleep(10 * time.Minute)
+		time.Sleep(10 * time.Minute) // virtual time, for the return and its retries
+		synctest.Wait()
 		if st := s.status("/vm2/server"); st.State != lifecycle.DeployedStarted || !st.Since.Equal(since) {
 			t.Errorf("the second server is %s since %v", st.State, st.Since)
 		}

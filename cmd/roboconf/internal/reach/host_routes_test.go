@@ -56,7 +56,8 @@ func TestPlanNamesMissingSecrets(t *testing.T) {
 		t.Errorf("missing are %q: %v", p.Missing, err)
 	}
 	const value = "not \xff UTF-8"
-	if err := (reach.Secrets{Client: c}).Shared().Ask(t.Context(), cli.Streams{In: strings.NewReader(value)}, "key"); err != nil {
+	shared := reach.Secrets{Client: c}.Shared()
+	if err := shared.Ask(t.Context(), cli.Streams{In: strings.NewReader(value)}, "key"); err != nil {
 		t.Fatal(err)
 	}
 	if stored, err := reach.OwnSecret("key"); stored != value {
