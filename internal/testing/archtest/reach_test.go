@@ -283,8 +283,8 @@ var mayReach = []importRule{
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... internal/testing/wait github.com/rabbitmq/amqp091-go`},
 	{"runtime/agentd/journal", "the journal knows the agent's state machine, but no brokers or recipes", values + `
 		runtime/fsm runtime/agent`},
-	{"runtime/agentd/session", "it runs commands like the services of the agent", values + `
-		runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
+	{"runtime/agentd/session", "it runs commands like the services of the agent", values + probing + `
+		runtime/patch runtime/fsm runtime/agent runtime/plugin runtime/plugin/...`},
 	{"runtime/agentd/launch", "it starts the agent's program and stays as small as that", values + probing + `
 		runtime/agentd runtime/fsm runtime/agent runtime/eventloop runtime/bus runtime/bus/amqp
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... runtime/bus/reconnect
