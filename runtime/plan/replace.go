@@ -36,6 +36,7 @@ func (m *maker) markReplaced() {
 
 // overlapLines returns the lines that let a temporary machine serve while the only one of an image is replaced. That
 // needs callers who follow their imports, as balancers do. Other images call it by its name, or remember its address.
+// After a save, all copies are replaced at once instead, because a former one would hide the errors of the new version.
 func overlapLines(want Want, have Have, lines []rollout.Line) (added []rollout.Line) {
 	g, count := want.App.Graph, map[string]int{}
 	temporary := map[string]bool{} // the copies of an earlier rollout are removed first
@@ -47,12 +48,20 @@ func overlapLines(want Want, have Have, lines []rollout.Line) (added []rollout.L
 	for _, s := range have.Statuses {
 		p := g.Policy(s.Component)
 		named := func(l rollout.Line) bool { return rollout.Is(g, s.Component, l.Subject.Type) }
-		if !want.Replace[model.Parent(s.Path)].Stateless || !p.Image || p.Job || count[s.Component] > 1 || temporary[s.Path] ||
-			s.State != lifecycle.DeployedStarted || slices.ContainsFunc(lines, named) || !onlyFollowed(g, s.Component, count) {
+		if !want.Replace[model.Parent(s.Path)].Stateless || !p.Image || p.Job || temporary[s.Path] ||
+			slices.ContainsFunc(lines, named) {
 			continue
 		}
-		subject, one := rollout.Subject{Type: s.Component}, rollout.Amount{N: 1}
-		added = append(added, rollout.Line{Kind: rollout.Surge, Subject: subject, Amount: one})
+		l := rollout.Line{Kind: rollout.Surge, Subject: rollout.Subject{Type: s.Component}}
+		if l.Amount.N = count[s.Component]; want.Live {
+			l.Kind = rollout.Roll
+		} else if l.Amount.N > 1 || s.State != lifecycle.DeployedStarted {
+			continue
+		}
+		if !slices.ContainsFunc(added, func(a rollout.Line) bool { return a.Subject == l.Subject }) &&
+			onlyFollowed(g, s.Component, count) {
+			added = append(added, l)
+		}
 	}
 	return added
 }

@@ -133,3 +133,15 @@ func TestOnlyImageGetsASuccessorAfterABadOneAndOnTheWayBack(t *testing.T) {
 	s.push(back)
 	s.expect(manager.RolloutDone, "a")
 }
+
+func TestSaveReplacesAllCopiesOfAnImageAtOnce(t *testing.T) {
+	for _, machines := range [][]string{{"/web1"}, {"/web1", "/web2"}} {
+		files := func(code string) plan.Want { return asImages(release(code, 80, len(machines)), "Worker") }
+		p := newSite(t, files("a")).push(live(replacing(files("b"), true, machines...)))
+		first := slices.IndexFunc(p.Steps, func(s plan.Step) bool { return s.Kind == plan.Start })
+		undeploys := func(s plan.Step) bool { return s.Kind == plan.Undeploy }
+		if len(p.Surge) > 0 || first < 0 || slices.ContainsFunc(p.Steps[first:], undeploys) {
+			t.Errorf("the plan is\n%s", p)
+		}
+	}
+}
