@@ -169,11 +169,13 @@ func (c program) composeWatch(p project) func() {
 // Without init, Node.js would ignore SIGTERM as process 1, and each restart would take 10 s. With the user of the image,
 // a sync fails on older engines: "getent unable to find entry".
 const (
-	webService = `services:
+	webService = `volumes: {cache: {}}
+services:
   web:
     build: {context: %[1]s, dockerfile: roboconf/Dockerfile, target: %[2]q, labels: [%[1]s]}
     init: true
     user: root
+    volumes: ["cache:/root/.cache"]
     ports: ["127.0.0.1:%[3]d:8000"]
     environment: [PORT=8000, "DATABASE_URL=postgresql://postgres:secret@db/postgres"]
     develop:
@@ -207,6 +209,9 @@ func (c program) compose(p project, stage string) []string {
 		p.must(os.Remove(p.path(".dockerignore")))
 	})
 	run("build")
+	if stage != "" { // this fills the cache of the compiler
+		run("run --rm -T web " + c.compile)
+	}
 	if c.migrate != "" {
 		run("up --wait db")
 		run("run --rm -T web " + c.migrate)
