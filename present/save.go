@@ -38,11 +38,19 @@ type Save struct {
 	Rebuild  bool
 	Results  [saveResults][]string // the paths of instances
 	Problems []i18n.Text
-	Output   []string // of what has failed
+	Note     i18n.Text // ends the line
+	Output   []string  // of what has failed
 }
 
 // Add notes the result of an instance.
 func (s *Save) Add(r SaveResult, instance string) { s.Results[r] = append(s.Results[r], instance) }
+
+// Fail notes a problem once, because copies have the same ones.
+func (s *Save) Fail(format i18n.Text, args ...any) {
+	if text := i18n.Textf(format, args...); !slices.Contains(s.Problems, text) {
+		s.Problems = append(s.Problems, text)
+	}
+}
 
 // Worth reports whether there is something to say.
 func (s Save) Worth() bool {
@@ -51,6 +59,16 @@ func (s Save) Worth() bool {
 
 // Line returns one line for the save.
 func (s Save) Line() i18n.Text {
+	switch {
+	case s.Note == "":
+		return s.result()
+	case s.At.IsZero():
+		return s.Note
+	}
+	return i18n.Join("; ", s.result(), s.Note)
+}
+
+func (s Save) result() i18n.Text {
 	var parts []i18n.Text
 	for result, instances := range s.Results {
 		var names []string

@@ -1,9 +1,12 @@
 package dockerfile
 
 import (
+	"cmp"
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -15,6 +18,7 @@ const (
 	namedFiles       // those of its arguments
 	manifests        // these too, and source that an installer may compile
 	assets           // all but Python's source and templates
+	attributes       // none; it sets the owner or the mode below its arguments
 	goSource         // everything, but it can run again on its own results
 )
 
@@ -22,6 +26,7 @@ const (
 type command struct {
 	reach reach
 	paths []string // absolute patterns
+	sets  Place    // for attributes
 }
 
 var (
@@ -38,7 +43,7 @@ var (
 
 	readsNothing = regexp.MustCompile(`^(mkdir|chown|chgrp|(user|group)(add|mod)|add(user|group)|echo|printf|true|exit|` +
 		`export|set|\[|test|ls|ln|grep|touch|python[\d.]* -m venv|(npm|yarn|pip3?|poetry) (cache|config)|` +
-		`chmod -R|corepack)( |$)`)
+		`corepack)( |$)`)
 	readsNamed = regexp.MustCompile(`^(apt|apt-get|apk|chmod|rm|mv|cp|sed|cat|dos2unix|for)( |$)`)
 	installs   = regexp.MustCompile(`^((python[\d.]* -m |uv )?pip3? install|(poetry|pipenv|bundle|composer) install|` +
 		`uv sync|(p?npm|yarn) (ci|i|install|prune|rebuild)|yarn( --\S+)*$|go mod (download|verify))( |$)`)
@@ -73,6 +78,9 @@ func commandOf(words []string, dir string) (c command) {
 	line := strings.Join(append([]string{path.Base(words[0])}, words[1:]...), " ")
 	named := func(string, string) bool { return true }
 	switch {
+	case len(words) > 3 && words[1] == "-R" && (words[0] == "chown" || words[0] == "chmod"):
+		c = attributesOf(words[0], words[2])
+		words = words[2:]
 	case readsNothing.MatchString(line): // but it may write a file
 		c.reach, named = namedFiles, func(before, word string) bool {
 			return strings.HasSuffix(before, ">") || strings.HasPrefix(word, ">")
@@ -102,15 +110,45 @@ func commandOf(words []string, dir string) (c command) {
 	return c
 }
 
+// attributesOf returns the command for chown -R or chmod -R. Of a symbolic mode, only the right to execute counts.
+func attributesOf(program, value string) command {
+	c := command{reach: attributes}
+	switch mode, err := strconv.ParseUint(value, 8, 9); {
+	case program == "chown":
+		c.sets.Owner = value
+	case err == nil:
+		c.sets.Mode = fs.FileMode(mode)
+	case strings.Contains(value, "x") && !strings.Contains(value, "-"):
+		c.sets.Mode = 0o755
+	}
+	return c
+}
+
+// grant applies the commands of a RUN that set owners and modes.
+func (t step) grant(places []Place) {
+	for _, c := range t.commands {
+		for n, p := range places {
+			if c.reach == attributes && c.names(p) {
+				places[n].Owner, places[n].Mode = cmp.Or(c.sets.Owner, p.Owner), cmp.Or(c.sets.Mode, p.Mode)
+			}
+		}
+	}
+}
+
+func (c command) names(p Place) bool {
+	return slices.ContainsFunc(c.paths, func(pattern string) bool { _, is := below(pattern, p.Path); return is })
+}
+
 // reads reports whether a RUN may read or change a file.
 func (t step) reads(p Place) bool {
-	names := func(pattern string) bool { _, is := below(pattern, p.Path); return is }
 	return slices.ContainsFunc(t.commands, func(c command) bool {
 		switch c.reach {
 		case namedFiles:
-			return slices.ContainsFunc(c.paths, names)
+			return c.names(p)
 		case manifests:
-			return slices.ContainsFunc(c.paths, names) || IsManifest(p.Path) || compiled.MatchString(p.Path)
+			return c.names(p) || IsManifest(p.Path) || compiled.MatchString(p.Path)
+		case attributes:
+			return false
 		case assets:
 			return !noAsset.MatchString(p.Path)
 		}

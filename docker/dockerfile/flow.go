@@ -13,7 +13,7 @@ import (
 // Flow says what a build does with each file of its context. In doubt, a step reads the file.
 type Flow struct {
 	stages []*stage // the last one is the target
-	exists func(name string) bool
+	o      Settings
 }
 
 // Settings are what a Flow needs besides the text.
@@ -22,6 +22,8 @@ type Settings struct {
 	Args   map[string]string
 	Dir    string                 // the folder of the built image; "" if it is not known
 	Exists func(name string) bool // reports whether the context has a file
+	// InstallBuilds means that the installation of dependencies may read any file.
+	InstallBuilds bool
 }
 
 // Place is a file of an image.
@@ -69,11 +71,11 @@ func (i Instruction) flag(name string) string {
 
 // NewFlow reads the stages up to the target.
 func NewFlow(text string, o Settings) *Flow {
-	f, global := &Flow{exists: o.Exists}, &stage{values: map[string]string{}}
+	f, global := &Flow{o: o}, &stage{values: map[string]string{}}
 	s := global
 	for _, i := range Parse(text) {
 		if i.Keyword != "FROM" || len(i.Args) == 0 {
-			f.add(s, i, o.Args, global.values)
+			f.add(s, i, global.values)
 			continue
 		}
 		if o.Target != "" && strings.EqualFold(s.name, o.Target) {
@@ -105,7 +107,7 @@ func (f *Flow) named(name string) *stage {
 	return nil
 }
 
-func (f *Flow) add(s *stage, i Instruction, args, global map[string]string) {
+func (f *Flow) add(s *stage, i Instruction, global map[string]string) {
 	t := step{Instruction: i, dir: s.dir}
 	word := func(text string) string { return expand(strings.Trim(text, `"'`), s.values) }
 	switch {
@@ -117,13 +119,18 @@ func (f *Flow) add(s *stage, i Instruction, args, global map[string]string) {
 		for _, item := range i.Args {
 			name, value, _ := strings.Cut(item, "=")
 			if s.values[name] = word(value); i.Keyword == "ARG" {
-				s.values[name] = cmp.Or(args[name], s.values[name], global[name])
+				s.values[name] = cmp.Or(f.o.Args[name], s.values[name], global[name])
 			}
 		}
 	case i.Keyword == "WORKDIR":
 		s.dir = resolve(s.dir, word(strings.Join(i.Args, " ")))
 	case i.Keyword == "RUN":
 		t.commands = commandsOf(t, s.values)
+		for n, c := range t.commands {
+			if c.reach == manifests && f.o.InstallBuilds {
+				t.commands[n].reach = everything
+			}
+		}
 	case i.copies():
 		for _, list := range [][]string{i.Args, i.Flags} {
 			for n := range list {
@@ -161,6 +168,7 @@ func (f *Flow) Of(name string) (fate Fate) {
 				fate.Read = fate.Read || len(fate.Places) > 0 && IsManifest(name)
 			default:
 				fate.Read = fate.Read || f.mounts(t, name, fates) || slices.ContainsFunc(fate.Places, t.reads)
+				t.grant(fate.Places)
 			}
 		}
 		fates[s] = fate
@@ -208,7 +216,7 @@ func (f *Flow) copy(fate *Fate, t step, name string, other Fate) {
 				fate.Read = fate.Read || covered && (to != t.dir || single.Path == p.Path)
 				return false
 			}
-			return covered && f.exists(path.Join(source, rest)) || single.Path == p.Path && f.exists(source)
+			return covered && f.o.Exists(path.Join(source, rest)) || single.Path == p.Path && f.o.Exists(source)
 		})
 		for _, p := range other.Places {
 			rest, takes := below(source, p.Path)

@@ -91,6 +91,14 @@ func TestFlowEndsWithItsTarget(t *testing.T) {
 	}
 }
 
+func TestCopiesGetTheAttributesOfLaterSteps(t *testing.T) {
+	got := flowOf(all+"RUN chown -R app . && chmod -R +x bin && chmod -R 600 keys", "").Of("bin/start")
+	want := dockerfile.Fate{Places: []dockerfile.Place{{Path: "/app/bin/start", Owner: "app", Mode: 0o755}}}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestCompiler(t *testing.T) {
 	got, _ := flowOf(goOnly, "").Compiler()
 	want := dockerfile.Compiler{

@@ -30,10 +30,12 @@ type Burst struct {
 
 // Changes names what changes in some folders, so that the cost of a save does not depend on their size.
 type Changes struct {
-	wake chan struct{}
+	wake    chan struct{}
+	scanned time.Time // of the last burst with All; it belongs to Next
 
 	mu      sync.Mutex
-	sys     system // nil if there is none
+	sys     system   // nil if there is none
+	folders []string // of the last Watch
 	paths   map[string]bool
 	first   time.Time
 	all     bool
@@ -43,7 +45,7 @@ type Changes struct {
 // NewChanges returns Changes that watch nothing yet.
 func NewChanges() *Changes { return &Changes{wake: make(chan struct{}, 1), paths: map[string]bool{}} }
 
-// Watch adds folders without their subfolders. The most important ones come first, because systems have limits. It
+// Watch sets the folders, without their subfolders. The most important ones come first, because systems have limits. It
 // returns why not all changes are reported; "" if they are. Then a burst with All comes after each interval.
 func (c *Changes) Watch(folders []string, interval time.Duration) (why string) {
 	c.mu.Lock()
@@ -51,10 +53,16 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (why string) {
 	if c.sys == nil {
 		c.sys, err = openSystem(c.note)
 	}
-	sys := c.sys
+	sys, before, now := c.sys, c.folders, slices.Sorted(slices.Values(folders))
+	c.folders = now
 	c.mu.Unlock()
 	if err != nil {
-		why, folders = reason(err), nil
+		why, folders, before = reason(err), nil, nil
+	}
+	for _, dir := range before { // fsnotify would report a folder whose parent has moved under its old name
+		if _, stays := slices.BinarySearch(now, dir); !stays {
+			sys.(*notifier).remove(dir)
+		}
 	}
 	for _, dir := range folders {
 		if err := sys.add(dir); err != nil && !os.IsNotExist(err) && !os.IsPermission(err) && why == "" {
@@ -96,7 +104,7 @@ func (c *Changes) note(e fsnotify.Event) Kind {
 
 // Next waits for a burst; false if ctx has ended. One goroutine calls it.
 func (c *Changes) Next(ctx context.Context) (Burst, bool) {
-	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, looked: time.Now()}
+	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, looked: c.scanned}
 	for k := Nothing; ; {
 		c.mu.Lock()
 		sys, pending := c.sys, len(c.paths) > 0 || c.all
@@ -109,7 +117,7 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 		}
 		look, wait := pace.Step(time.Now(), k)
 		if look {
-			return c.take(!pending), true
+			return c.take(!pending || pace.Poll > 0 && time.Since(c.scanned) >= pace.Poll), true
 		}
 		var timer <-chan time.Time
 		if wait > 0 {
@@ -153,6 +161,9 @@ func (c *Changes) take(all bool) Burst {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	b := Burst{At: c.first, Paths: slices.Sorted(maps.Keys(c.paths)), All: all || c.all}
+	if b.All {
+		c.scanned = time.Now()
+	}
 	if b.At.IsZero() {
 		b.At = time.Now()
 	}

@@ -31,8 +31,7 @@ func (d *descriptors) reserve(dir string) error {
 	if d == nil {
 		return nil
 	}
-	d.left += d.folders[dir]
-	delete(d.folders, dir)
+	d.release(dir)
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -43,4 +42,11 @@ func (d *descriptors) reserve(dir string) error {
 	d.folders[dir] = len(entries) + 1
 	d.left -= len(entries) + 1
 	return nil
+}
+
+func (d *descriptors) release(dir string) {
+	if d != nil {
+		d.left += d.folders[dir]
+		delete(d.folders, dir)
+	}
 }

@@ -34,10 +34,15 @@ func openSystem(kindOf func(fsnotify.Event) Kind) (system, error) {
 
 func (n *notifier) add(dir string) error {
 	if err := n.open.reserve(dir); err != nil {
-		_ = n.fs.Remove(dir) // it may not have been watched
+		n.remove(dir)
 		return err
 	}
 	return n.fs.Add(dir)
+}
+
+func (n *notifier) remove(dir string) {
+	n.open.release(dir)
+	_ = n.fs.Remove(dir) // it may not be watched
 }
 
 func (n *notifier) happened() <-chan struct{} { return n.wake }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -87,7 +88,7 @@ func (c *component) routeBuild(r *route.Route) {
 		return // another build may do anything with the files
 	}
 	r.Flow = dockerfile.NewFlow(string(text), dockerfile.Settings{
-		Target: b.Target, Args: b.Args, Dir: c.imageDir(),
+		Target: b.Target, Args: b.Args, Dir: c.imageDir(), InstallBuilds: installBuilds(b.Context),
 		Exists: func(name string) bool {
 			info, err := os.Lstat(filepath.Join(b.Context, name))
 			return err == nil && !info.IsDir()
@@ -137,15 +138,45 @@ func (c *component) routeProgram(r *route.Route) {
 			rule.Target = path.Join(dir, rule.Target)
 		}
 		r.Rules = append(r.Rules, rule)
-		if _, inContext := route.Inside(r.Context, rule.Path); !inContext && rule.Action != image.WatchNothing {
+		if rule.Action != image.WatchNothing && !c.contextHas(r, rule.Path) {
 			watch(route.Source{Dir: rule.Path})
 		}
 	}
-	var manifest struct{ Scripts map[string]string }
-	text, _ := readFile(filepath.Join(cmp.Or(code, c.Project), "package.json"))
-	_ = json.Unmarshal(text, &manifest) // without its scripts, the program is restarted
 	env := append([]string{"FLASK_DEBUG=" + c.env["FLASK_DEBUG"]}, c.config.Env...)
-	r.Reloads = route.ReloadsOf(c.args(), env, manifest.Scripts)
+	r.Reloads = route.ReloadsOf(c.args(), env, scriptsIn(cmp.Or(code, c.Project)))
+}
+
+// contextHas reports whether a path is surely watched with the context of a route.
+func (c *component) contextHas(r *route.Route, file string) bool {
+	name, inside := route.Inside(r.Context, file)
+	if !inside || name == "." || c.options.git || c.build == nil {
+		return inside && name == "."
+	}
+	files, err := dockerfile.Open(r.Context, c.build.Dockerfile)
+	return err == nil && !files.Ignores(name)
+}
+
+// scriptsIn returns those of the package.json in a folder.
+func scriptsIn(dir string) map[string]string {
+	var manifest struct{ Scripts map[string]string }
+	text, _ := readFile(filepath.Join(dir, "package.json"))
+	_ = json.Unmarshal(text, &manifest) // a build reports that
+	return manifest.Scripts
+}
+
+var (
+	harmlessHook = regexp.MustCompile(`^((npx )?(husky( install)?|patch-package|prisma generate))?$`)
+	localPackage = regexp.MustCompile(`(?m)^\s*\.|file:`)
+)
+
+// installBuilds reports whether the installation of a project's dependencies may read its source: by a hook ("Life
+// Cycle Scripts" in npm's manual), or as a package.
+func installBuilds(dir string) bool {
+	scripts := scriptsIn(dir)
+	builds := func(hook string) bool { return !harmlessHook.MatchString(scripts[hook]) }
+	requirements, _ := readFile(filepath.Join(dir, "requirements.txt"))
+	return slices.ContainsFunc([]string{"install", "postinstall", "prepare", "prepublish"}, builds) ||
+		localPackage.Match(requirements)
 }
 
 // readRules reads the keys watch.NAME.

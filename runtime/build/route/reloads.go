@@ -23,7 +23,8 @@ var (
 		command *regexp.Regexp
 		Reloads
 	}{
-		{regexp.MustCompile(`--no-?reload|vite (preview|build)`), Nothing},
+		{regexp.MustCompile(`--no-?reload|vite (preview|build)| & |concurrently|--reload-dir|` +
+			`nodemon .*-(w|i|-watch|-ignore) `), Nothing},
 		{regexp.MustCompile(`(^|[ /])(vite|air|(next|nuxt|astro) dev|react-scripts start|webpack-dev-server|` +
 			`(ng|webpack|vue-cli-service) serve)( |$)`), Everything},
 		{regexp.MustCompile(`manage\.py runserver|(corn|flask) .*--reload( |$)|flask .*--debug( |$)|fastapi dev`), Python},

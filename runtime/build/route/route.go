@@ -80,7 +80,9 @@ func (e Effect) None() bool {
 
 var (
 	code = regexp.MustCompile(`\.(py|[cm]?[jt]sx?|go|java|kt|rb|php|rs|cs|exs?|sh|vue|svelte|html?|s?css|` +
-		`ejs|pug|jade|hbs|handlebars|erb|j2|jinja2?|twig|tmpl|toml|ya?ml|ini|sql)$`)
+		`ejs|pug|jade|hbs|handlebars|erb|j2|jinja2?|twig|tmpl|toml|ya?ml|ini|sql|conf|proto|prisma|graphql|properties)$`)
+	// output matches what a terminal may write, as with up --watch | tee up.log.
+	output = regexp.MustCompile(`(\.log|nohup\.out)$`)
 	// aboutProject matches files that programs hardly read.
 	aboutProject = regexp.MustCompile(`^((README|LICEN[CS]E|CHANGELOG|CONTRIBUTING)(\.\w+)?|\.git\w+|` +
 		`\.(github|vscode|idea)/.*)$`)
@@ -95,6 +97,9 @@ func Inside(dir, file string) (name string, is bool) {
 
 // Of returns the effect of a file of the Sources, or of one of Files. Rules count first, then mounts, then the build.
 func (r *Route) Of(file string) Effect {
+	if output.MatchString(file) {
+		return Effect{}
+	}
 	built := r.byBuild(file)
 	e, ruled := r.byRules(file, built)
 	if !ruled {
@@ -116,7 +121,7 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 	}
 	for _, m := range r.Mounts {
 		name, is := Inside(m.Dir, file)
-		if !is || (e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing {
+		if !is || path.Base(name) == ".env" || (e.Rebuild || e.Compiled != nil) && r.Reloads == Nothing {
 			continue
 		}
 		place := dockerfile.Place{Path: path.Join(m.Target, name)}

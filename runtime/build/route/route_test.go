@@ -48,6 +48,7 @@ func TestEffects(t *testing.T) {
 	}{
 		{plain, "a.js", "/app/a.js restart"},
 		{plain, "README.md", "/app/README.md"},
+		{plain, "up.log", ""},
 		{plain, ".env", "rebuild"},
 		{plain, "../other/a.js", ""},
 		{mounted, "a.js", "mounted restart"},

@@ -65,7 +65,8 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted, ki
 
 func (v *service) stopQuickly(ctx context.Context) (killed bool, err error) {
 	how := v.record.stopping()
-	if v.daemon == nil || limit(v.record.Recipe, lifecycle.Stop, 0) > 0 {
+	// A worker may be finishing a task, and no request waits for it.
+	if v.daemon == nil || len(v.entrances()) == 0 || limit(v.record.Recipe, lifecycle.Stop, 0) > 0 {
 		return v.stop(ctx, how)
 	}
 	ctx, kill := context.WithTimeout(ctx, busyStop)

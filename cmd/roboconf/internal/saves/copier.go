@@ -23,6 +23,7 @@ type copier struct {
 	stale     atomic.Bool // the machines may have changed
 	machines  []*machine
 	changing  bool                 // see Lab.Machines
+	handled   int                  // the last save of the last round that reached the machines
 	compilers map[string]*compiler // by image
 }
 
@@ -31,6 +32,7 @@ type machine struct {
 	conn Container
 	err  error // why conn is nil
 	has  int   // the last save that it has got; 0 if it may have any files
+	seen int   // the last save whose mounted files its programs have read
 
 	programs []patch.Program // nil unless it has the source of a recipe
 	owed     bool            // it gets what it lacks also without another save
@@ -43,6 +45,7 @@ type round struct {
 	routes      []*route.Route
 	built, last int
 	since       func(save int, of *route.Route) []change
+	report      func(present.Save)
 	overtaken   func() bool // reports whether the next save waits
 }
 
@@ -113,7 +116,7 @@ func (c *copier) refresh(ctx context.Context) error {
 	before := c.machines
 	c.machines, c.changing = nil, changing
 	for _, found := range list {
-		m := &machine{}
+		m := &machine{seen: c.handled}
 		if at := slices.IndexFunc(before, func(m *machine) bool { return m.Container == found.Container }); at >= 0 {
 			m = before[at]
 			before = slices.Delete(before, at, at+1)
@@ -144,11 +147,12 @@ func (c *copier) play(ctx context.Context, r *round) {
 		return
 	}
 	c.findPrograms(ctx, r.routes)
+	c.handled = r.last
 	tasks := c.tasks(r)
 	if r.Rebuild || !asked && !slices.ContainsFunc(tasks, func(t *task) bool { return t.machine.has == 0 || t.machine.owed }) {
 		return // a save that has failed is tried again with the next one
 	}
-	if c.compile(ctx, r, tasks) {
+	if tasks = slices.DeleteFunc(tasks, func(t *task) bool { return !c.compile(ctx, r, t) }); !r.Rebuild {
 		c.run(ctx, r, tasks)
 	}
 }
@@ -158,7 +162,9 @@ func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 	each(c.machines, func(m *machine) { m.copy(ctx, r.last, tasks) })
 	for _, t := range tasks { // in turn, because they may share a database
 		if t.Job && t.err == nil && (t.restarts || r.migrate) {
+			ended := r.announce(i18n.Textf("saves wait for the job %s", t.Path))
 			t.outcome, t.err = t.machine.conn.Restart(ctx, t.Path)
+			ended()
 		}
 	}
 	c.restart(ctx, r, slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.Job || !t.restarts }))
@@ -187,7 +193,7 @@ func (c *copier) tasks(r *round) (tasks []*task) {
 						tasks = append(tasks, t)
 					}
 				case m.Image == of.Image && m.conn != nil:
-					t := &task{Instance: i, machine: m, route: of, changes: r.since(m.has, of), after: r.after}
+					t := &task{Instance: i, machine: m, route: of, changes: r.since(m.has, of), after: m.seen}
 					if len(t.changes) > 0 || m.has == 0 || wanted {
 						tasks = append(tasks, t)
 					}
@@ -197,7 +203,7 @@ func (c *copier) tasks(r *round) (tasks []*task) {
 				case m.Image != of.Image || errors.Is(m.err, patch.ErrOlderAgent):
 					r.Rebuild = true
 				default:
-					r.Problems = append(r.Problems, i18n.Textf("%s did not get it: %s", i.Path, m.err))
+					r.Fail("%s did not get it: %s", i.Path, m.err)
 				}
 			}
 		}
@@ -205,29 +211,30 @@ func (c *copier) tasks(r *round) (tasks []*task) {
 	return tasks
 }
 
-// compile adds compiled programs to the tasks that need them, and reports whether the round goes on.
-func (c *copier) compile(ctx context.Context, r *round, tasks []*task) bool {
-	for _, t := range tasks {
-		if !slices.ContainsFunc(t.changes, func(c change) bool { return c.Compiled != nil && c.save > r.built }) {
-			continue
-		}
-		var err error
-		compiler := c.compilers[t.route.Image]
-		t.programs, err = compiler.run(ctx, r.last, r.since(cmp.Or(compiler.has, r.built), t.route))
-		if failed, is := errors.AsType[*docker.ScriptError](err); is {
-			// go build names each package in a line that begins with #.
-			errs := slices.DeleteFunc(lines(failed.Output), func(line string) bool { return line[0] == '#' })
-			first := strings.Join(errs[:min(1, len(errs))], "")
-			if r.Problems = append(r.Problems, i18n.Textf("not compiled: %s", first)); len(errs) > 1 {
-				r.Output = errs
-			}
-			return false
-		} else if err != nil { // the builder can do what that container cannot
-			r.Rebuild = len(r.Files) > 0
-			return false
-		}
+// compile adds compiled programs to a task that needs them, and reports whether it goes on.
+func (c *copier) compile(ctx context.Context, r *round, t *task) bool {
+	if !slices.ContainsFunc(t.changes, func(c change) bool { return c.Compiled != nil && c.save > r.built }) {
+		return true
 	}
-	return true
+	defer r.announce(i18n.Textf("compiling %s", t.Component))()
+	var err error
+	compiler := c.compilers[t.route.Image]
+	t.programs, err = compiler.run(ctx, r.last, r.since(cmp.Or(compiler.has, r.built), t.route))
+	if failed, is := errors.AsType[*docker.ScriptError](err); is {
+		// go build names each package in a line that begins with #.
+		errs := slices.DeleteFunc(lines(failed.Output), func(line string) bool { return line[0] == '#' })
+		if r.Fail("not compiled: %s", strings.Join(errs[:min(1, len(errs))], "")); len(errs) > 1 {
+			r.Output = errs
+		}
+	} else if err != nil { // the builder can do what that container cannot
+		r.Rebuild = len(r.Files) > 0
+	}
+	return err == nil
+}
+
+// announce says what the round waits for, unless that ends soon.
+func (r *round) announce(what i18n.Text) (ended func() bool) {
+	return time.AfterFunc(5*time.Second, func() { r.report(present.Save{Note: what}) }).Stop
 }
 
 // restart replaces the processes of some tasks at once, while balancers hold the requests.
@@ -238,9 +245,14 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 	balancers := func(call func(Container, context.Context) error) {
 		ctx, cancel := context.WithTimeout(ctx, answerLimit)
 		defer cancel()
+		var once sync.Once
 		each(c.machines, func(m *machine) {
-			if m.conn != nil && call(m.conn, ctx) != nil && ctx.Err() != nil {
+			if m.conn == nil {
+				return
+			}
+			if err := call(m.conn, ctx); err != nil {
 				_ = m.conn.Close() // that ends a hold too
+				once.Do(func() { r.Note = i18n.Textf("%s may not have held requests: %s", m.Path, err) })
 			}
 		})
 	}
@@ -251,6 +263,11 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 		t.err = cmp.Or(t.err, err)
 	})
 	balancers(Container.Release)
+	for _, t := range tasks {
+		if t.outcome.Killed {
+			r.Note = i18n.Textf("%s did not end in time and was killed; timeout.stop gives it longer", t.Component)
+		}
+	}
 	revived := slices.ContainsFunc(tasks, func(t *task) bool { return t.outcome.Revived })
 	settling, stop := context.WithCancel(ctx)
 	defer stop()

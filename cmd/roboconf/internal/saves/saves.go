@@ -219,11 +219,13 @@ func (s *Session) next() *round {
 	}
 	p.migrate = s.migrate.Swap(false)
 	s.pending = pending{after: s.files.last}
-	r := &round{pending: p, routes: s.routes, built: s.built, last: s.files.last}
+	r := &round{pending: p, routes: s.routes, built: s.built, last: s.files.last, report: s.report}
 	r.since = func(save int, of *route.Route) []change {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return s.files.since(save, of)
+		return slices.DeleteFunc(s.files.since(save, of), func(c change) bool {
+			return c.save > r.last && p.at.IsZero() // it gets a line of its own
+		})
 	}
 	r.overtaken = func() bool { return len(s.saved) > 0 }
 	if r.At, r.Migration = p.at, p.migrate; p.at.IsZero() {

@@ -60,6 +60,7 @@ func (l *lab) routes(image string) (list []*route.Route) {
 		list = append(list, &route.Route{
 			Component: name, Image: image, Context: l.dir, Flow: flow, Files: []string{filepath.Join(l.dir, ".env")},
 			Sources: []route.Source{{Dir: l.dir, Git: true}},
+			Mounts:  []route.Mount{{Dir: filepath.Join(l.dir, "mounted"), Target: "/mounted"}},
 		})
 	}
 	return list
@@ -227,6 +228,31 @@ func TestSourceWaitsForItsDependencies(t *testing.T) {
 	l.build("2") // the user refuses its plan
 	l.write("app.js", "3")
 	l.want("rebuild", "")
+}
+
+func TestMountedCodeRestartsAfterABuildOfSomethingElse(t *testing.T) {
+	l := start(t)
+	l.write(".env", "A=1")
+	l.want("rebuild", "")
+	l.write("mounted/app.js", "1")
+	l.want("rebuild", "")
+	l.build("1")
+	l.want("brought up to date: restarted web in 0.00 s", "hold web release")
+}
+
+func TestSaveBelowARenamedFolder(t *testing.T) {
+	l := start(t)
+	l.write("shop/views/a.js", "1")
+	l.next()
+	if err := os.Rename(filepath.Join(l.dir, "shop"), filepath.Join(l.dir, "store")); err != nil {
+		t.Fatal(err)
+	}
+	for !slices.Contains(l.next().Files, "store/views/a.js") {
+	}
+	l.write("store/views/a.js", "2")
+	if l.next(); l.held("web")["/store/views/a.js"] != "2" {
+		t.Errorf("it holds %v", l.held("web"))
+	}
 }
 
 func TestNewContainerGetsEarlierSaves(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/build/route"
@@ -45,6 +45,9 @@ func (c change) as(p dockerfile.Place) patch.File {
 	return f
 }
 
+// copyLimit ends the copy to a container that is paused.
+const copyLimit = time.Minute
+
 // copy gives a machine the files of its tasks, and decides which of those restart.
 func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	tasks = slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.machine != m })
@@ -65,14 +68,16 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 		result patch.Result
 		err    error
 	)
+	limited, cancel := context.WithTimeout(ctx, copyLimit)
+	defer cancel()
 	if m.has == 0 {
-		undone, err = m.conn.Reset(ctx)
+		undone, err = m.conn.Reset(limited)
 	}
 	if err == nil && len(files) > 0 {
-		result, err = m.conn.Apply(ctx, files)
+		result, err = m.conn.Apply(limited, files)
 	}
 	if m.has, m.owed = max(m.has, 1), false; err == nil { // otherwise it gets all again with the next save
-		m.has = save
+		m.has, m.seen = save, save
 	}
 	slices.Sort(result.Changed)
 	for _, t := range tasks {
@@ -118,22 +123,17 @@ const shownLines = 10
 
 // report adds what happened to the instance.
 func (t *task) report(s *present.Save) {
-	problem := func(format i18n.Text, args ...any) {
-		if text := i18n.Textf(format, args...); !slices.Contains(s.Problems, text) { // copies have the same ones
-			s.Problems = append(s.Problems, text)
-		}
-	}
 	if len(t.hidden) > 0 {
-		problem("a volume or mount hides %s, so it was not copied", api.Few(t.hidden))
+		s.Fail("a volume or mount hides %s, so it was not copied", api.Few(t.hidden))
 	}
 	if len(t.written) > 0 {
-		problem("the program has written %s, so it was not copied", api.Few(t.written))
+		s.Fail("the program has written %s, so it was not copied", api.Few(t.written))
 	}
 	switch {
 	case t.err != nil:
-		problem("%s did not get it: %s", t.Path, t.err)
+		s.Fail("%s did not get it: %s", t.Path, t.err)
 	case t.outcome.Failed():
-		if problem("%s: %s", t.Component, t.outcome.Cause); s.Output == nil {
+		if s.Fail("%s: %s", t.Component, t.outcome.Cause); s.Output == nil {
 			s.Output = t.outcome.Lines[max(0, len(t.outcome.Lines)-shownLines):]
 		}
 	case t.Job && t.outcome.State != patch.Idle:

@@ -90,9 +90,9 @@ func (t *tree) update(ctx context.Context, b watch.Burst) (changed []string, sca
 			if t.files[name], differs = old.next(file, info); differs {
 				changed = append(changed, name)
 			}
-		default:
+		case !scanned:
 			isNew := err == nil && (name == "." || t.admits(name, info.IsDir()) && (info.IsDir() || !draft.MatchString(name)))
-			scanned = scanned || known || wasFolder || isNew
+			scanned = known || wasFolder || isNew
 		}
 	}
 	if scanned || len(changed) > 1 { // git may also have added a tracked file that it ignores
