@@ -30,10 +30,11 @@ type Mode string
 
 // The modes.
 const (
-	Describe Mode = "describe" // it only sends Info
-	Pipes    Mode = "pipes"    // it runs the arguments
-	Terminal Mode = "terminal" // the first argument is a Size; it runs the others in a terminal
-	Connect  Mode = "connect"  // it connects to the TCP port in the argument; 0 stands for Info.Port
+	Describe  Mode = "describe"  // it only sends Info
+	Pipes     Mode = "pipes"     // it runs the arguments
+	Terminal  Mode = "terminal"  // the first argument is a Size; it runs the others in a terminal
+	Connect   Mode = "connect"   // it connects to the TCP port in the argument; 0 stands for Info.Port
+	Multiplex Mode = "multiplex" // it serves the sessions of a Mux
 )
 
 // Request asks for a session with an instance.

@@ -38,6 +38,10 @@ type helper struct {
 func Serve(ctx context.Context, dir string, q execwire.Request, in io.Reader, out io.Writer) {
 	ctx, disconnect := context.WithCancel(ctx)
 	defer disconnect()
+	if q.Mode == execwire.Multiplex {
+		execwire.ServeMux(ctx, in, out, func(q execwire.Request, c io.ReadWriter) { Serve(ctx, dir, q, c, c) })
+		return
+	}
 	h := &helper{
 		Sender: execwire.Sender{To: out}, input: make(chan []byte, execwire.Window),
 		sizes: make(chan string, 1), interrupts: make(chan struct{}, 1),

@@ -99,3 +99,14 @@ func TestConnectionIsClosedByHalves(t *testing.T) {
 	in := service.ExecContext{Port: uint16(l.Addr().(*net.TCPAddr).Port)}
 	expect(t, must(open(t, in, execwire.Connect, "0")), large, large, 0)
 }
+
+func TestAStalledSessionDoesNotStopOthers(t *testing.T) {
+	mux := execwire.NewMux(must(open(t, plain, execwire.Multiplex)))
+	start := func(program string) *execwire.Session {
+		return must(execwire.Open(t.Context(), mux.Run, execwire.Request{Mode: execwire.Pipes, Args: []string{program}}))
+	}
+	defer start("yes").Close()
+	for range 3 {
+		expect(t, start("cat"), large, large, 0)
+	}
+}

@@ -132,6 +132,10 @@ func openSession(ctx context.Context, c *client.Client, q execwire.Request) (*ex
 		_, err := c.Shell(ctx, api.ShellRequest{Path: q.Path, Command: command}, streams)
 		return err
 	}
+	return openOver(ctx, transport, q)
+}
+
+func openOver(ctx context.Context, transport execwire.Transport, q execwire.Request) (*execwire.Session, error) {
 	session, err := execwire.Open(ctx, transport, q)
 	if err != nil {
 		return nil, i18n.Errorf("%s: %w", q.Path, err)

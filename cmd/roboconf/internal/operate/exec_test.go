@@ -58,7 +58,7 @@ func TestForwardKeepsItsCopyUntilThatIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		states := []string{"/w1 /w1/web:Web", "/w1 /w1/web:Web:stopped /w2 /w2/web:Web", "", "/w2 /w2/web:Web"}
 		var tried []string
-		f := &forwarder{name: "web", report: func(i18n.Text) {}, opening: make(chan struct{}, 1)}
+		f := &forwarder{name: "web", report: func(i18n.Text) {}}
 		f.status = func(context.Context) (api.Status, error) { return statusWith(states[min(len(tried), 3)]), nil }
 		f.open = func(_ context.Context, q execwire.Request) (*execwire.Session, error) {
 			if tried = append(tried, q.Path); q.Path != "/w2/web" || q.Args[0] != "80" {

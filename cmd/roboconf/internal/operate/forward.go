@@ -43,7 +43,8 @@ func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx := cmd.Context()
+			ctx, cancel := context.WithCancel(cmd.Context())
+			defer cancel()
 			ports, err := parsePorts(args[1:])
 			if err != nil {
 				return err
@@ -53,10 +54,12 @@ func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			reach.NameImplied(s, named, d)
-			link := &redialer{site: d, dial: func() (reach.Deployed, error) { return h.Site(ctx, named) }}
+			link := &redialer{
+				site: d, helpers: map[string]*execwire.Mux{},
+				dial: func() (reach.Deployed, error) { return h.Site(ctx, named) },
+			}
 			f := &forwarder{
 				name: args[0], anyInstance: len(args) > 1, status: link.status, open: link.open, report: s.Report,
-				opening: make(chan struct{}, maxOpening),
 			}
 			return forward(ctx, s, f, ports, showPassword)
 		},
@@ -68,9 +71,10 @@ func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 
 // redialer reaches a deployment again after its connection was lost, as when a laptop has slept.
 type redialer struct {
-	dial func() (reach.Deployed, error)
-	mu   sync.Mutex
-	site reach.Deployed
+	dial    func() (reach.Deployed, error)
+	mu      sync.Mutex
+	site    reach.Deployed
+	helpers map[string]*execwire.Mux // by path
 }
 
 func (r *redialer) status(ctx context.Context) (api.Status, error) {
@@ -86,11 +90,27 @@ func (r *redialer) status(ctx context.Context) (api.Status, error) {
 	return st, err
 }
 
+// open begins a session within the helper of its instance.
 func (r *redialer) open(ctx context.Context, q execwire.Request) (*execwire.Session, error) {
+	helper, err := r.helperOf(ctx, q.Path)
+	if err != nil {
+		return nil, err
+	}
+	return openOver(ctx, helper.Run, q)
+}
+
+// helperOf starts the helper of an instance, unless it runs. It ends with ctx or with its machine.
+func (r *redialer) helperOf(ctx context.Context, path string) (*execwire.Mux, error) {
 	r.mu.Lock()
-	c := r.site.Client
-	r.mu.Unlock()
-	return openSession(ctx, c, q)
+	defer r.mu.Unlock()
+	if helper := r.helpers[path]; helper == nil || helper.Ended() {
+		session, err := openSession(ctx, r.site.Client, execwire.Request{Mode: execwire.Multiplex, Path: path})
+		if err != nil {
+			return nil, err
+		}
+		r.helpers[path] = execwire.NewMux(session)
+	}
+	return r.helpers[path], nil
 }
 
 // portPair is a port of this host with one of an instance. 0 stands for the default.

@@ -15,12 +15,8 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-const (
-	// maxOpening limits the sessions that begin at once, because sshd drops logins above 10 (MaxStartups).
-	maxOpening = 6
-	// restartTime is how long a connection waits for a port that is closed.
-	restartTime = 20 * time.Second
-)
+// restartTime is how long a connection waits for a port that is closed.
+const restartTime = 20 * time.Second
 
 // forwarder relays connections to the instance that a name stands for, each through its own session. It stays with one
 // copy as long as that exists, because a debugger must reach the same process again.
@@ -30,7 +26,6 @@ type forwarder struct {
 	status      func(context.Context) (api.Status, error)
 	open        func(context.Context, execwire.Request) (*execwire.Session, error)
 	report      func(i18n.Text)
-	opening     chan struct{}
 
 	mu      sync.Mutex
 	path    string
@@ -125,8 +120,6 @@ func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session
 }
 
 func (f *forwarder) try(ctx context.Context, port uint16) (*execwire.Session, error) {
-	f.opening <- struct{}{}
-	defer func() { <-f.opening }()
 	f.mu.Lock()
 	q := execwire.Request{Mode: execwire.Connect, Path: f.path, Args: []string{strconv.Itoa(int(port))}}
 	f.mu.Unlock()

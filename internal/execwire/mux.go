@@ -1,0 +1,170 @@
+package execwire
+
+import (
+	"context"
+	"encoding/binary"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+)
+
+// The frames of the mode Multiplex, after Ready. Each payload begins with the number of a channel.
+const (
+	channelOpen  Kind = '(' // with the command of a Request, separated by NUL
+	channelData  Kind = '='
+	channelRead  Kind = '+' // answers a channelData
+	channelClose Kind = ')'
+
+	idSize = 4
+)
+
+// Mux carries many sessions within one, because starting a helper may take a login and sudo. Each channel has its own
+// Window, so a stalled one does not stop the others.
+type Mux struct {
+	sender   *Sender
+	channels sync.Map // by number
+	last     atomic.Uint32
+	ended    chan struct{}
+}
+
+// NewMux takes over a session of the mode Multiplex.
+func NewMux(s *Session) *Mux {
+	m := &Mux{sender: &s.Sender, ended: make(chan struct{})}
+	go func() { m.receive(s.frames, nil); s.Close() }()
+	return m
+}
+
+// ServeMux is the helper of the mode Multiplex. It calls serve for each session, until its input or ctx ends.
+func ServeMux(ctx context.Context, in io.Reader, out io.Writer, serve func(Request, io.ReadWriter)) {
+	m := &Mux{sender: &Sender{To: out}, ended: make(chan struct{})}
+	_, _ = io.WriteString(out, Greeting) // receive notices a client that is gone
+	_ = m.sender.Send(Ready, nil)
+	go m.receive(in, serve)
+	select {
+	case <-m.ended:
+	case <-ctx.Done():
+	}
+}
+
+// Ended reports whether the helper is gone.
+func (m *Mux) Ended() bool {
+	select {
+	case <-m.ended:
+		return true
+	default:
+		return false
+	}
+}
+
+// Run is a Transport.
+func (m *Mux) Run(ctx context.Context, command []string, in io.Reader, out, _ io.Writer) error {
+	c := m.add(m.last.Add(1))
+	defer c.close()
+	if c.send(channelOpen, []byte(strings.Join(command, "\x00"))) != nil {
+		return errLost
+	}
+	defer context.AfterFunc(ctx, c.close)()
+	go func() { _, _ = io.Copy(c, in) }() // the output tells how it ended
+	_, err := io.Copy(out, c)
+	return err
+}
+
+// receive passes frames on to their channels. It never waits for one.
+func (m *Mux) receive(in io.Reader, serve func(Request, io.ReadWriter)) {
+	defer close(m.ended)
+	for {
+		kind, payload, err := ReadFrame(in)
+		if err != nil || len(payload) < idSize {
+			return
+		}
+		id, data := binary.BigEndian.Uint32(payload), payload[idSize:]
+		known, _ := m.channels.Load(id)
+		switch c, open := known.(*channel); {
+		case kind == channelOpen && serve != nil:
+			q, _ := ParseRequest(strings.Split(string(data), "\x00")[1:]) // serve refuses an empty one
+			added := m.add(id)
+			go func() { serve(q, added); added.close() }()
+		case !open:
+		case kind == channelData && len(c.inbox) == Window:
+			return
+		case kind == channelData:
+			c.inbox <- data
+		case kind == channelRead && len(c.unanswered) > 0:
+			<-c.unanswered
+		case kind == channelClose:
+			m.channels.Delete(id)
+			close(c.inbox)
+			close(c.peerGone)
+		}
+	}
+}
+
+// channel is a stream of bytes in both directions.
+type channel struct {
+	mux              *Mux
+	id               uint32
+	inbox            chan []byte
+	unread           []byte
+	unanswered       chan struct{}
+	closed, peerGone chan struct{}
+	once             sync.Once
+}
+
+func (m *Mux) add(id uint32) *channel {
+	c := &channel{
+		mux: m, id: id, inbox: make(chan []byte, Window), unanswered: make(chan struct{}, Window),
+		closed: make(chan struct{}), peerGone: make(chan struct{}),
+	}
+	m.channels.Store(id, c)
+	return c
+}
+
+func (c *channel) send(kind Kind, data []byte) error {
+	return c.mux.sender.Send(kind, append(binary.BigEndian.AppendUint32(nil, c.id), data...))
+}
+
+func (c *channel) close() {
+	c.once.Do(func() {
+		c.mux.channels.Delete(c.id)
+		close(c.closed)
+		_ = c.send(channelClose, nil) // the peer may be gone
+	})
+}
+
+func (c *channel) Read(p []byte) (int, error) {
+	for len(c.unread) == 0 {
+		more := false
+		select {
+		case c.unread, more = <-c.inbox:
+		case <-c.closed:
+		case <-c.mux.ended:
+			if len(c.inbox) == 0 {
+				return 0, errLost
+			}
+			c.unread, more = <-c.inbox
+		}
+		if !more {
+			return 0, io.EOF
+		}
+		_ = c.send(channelRead, nil) // what has arrived is still of use
+	}
+	n := copy(p, c.unread)
+	c.unread = c.unread[n:]
+	return n, nil
+}
+
+func (c *channel) Write(p []byte) (n int, err error) {
+	for n < len(p) && err == nil {
+		err = errLost
+		select {
+		case c.unanswered <- struct{}{}:
+			end := min(len(p), n+maxPayload-idSize)
+			n, err = end, c.send(channelData, p[n:end])
+		case <-c.closed:
+		case <-c.peerGone:
+		case <-c.mux.ended:
+		}
+	}
+	return n, err
+}
