@@ -73,13 +73,38 @@ func atLimit(app *model.Application, component string) bool {
 	})
 }
 
+// hasOtherImage reports whether the machine of an instance has another image than a component. A container has one.
+func hasOtherImage(r *load.Result, path, component string) bool {
+	name, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
+	spec, machine := r.Images[component], model.Find(r.App.Instances, "/"+name)
+	if spec == nil || machine == nil {
+		return false
+	}
+	for _, i := range model.Walk(machine.Children) {
+		if other := r.Images[i.Component]; other != nil && !spec.SameImage(other) {
+			return true
+		}
+	}
+	return false
+}
+
+// ownExports returns what a component and those that extend it export. They inherit its imports, and none may import
+// its own variables.
+func ownExports(g *model.Graph, t *model.Component) []model.Variable {
+	list := slices.Clone(g.Exports(t))
+	for _, sub := range g.Subs(t) {
+		list = append(list, g.Exports(sub)...)
+	}
+	return list
+}
+
 // additions returns the actions that add an instance of a component: as a root, or below each possible parent.
 func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Action) {
 	c := &cure{Snapshot: g, notes: n, graph: g.Result.App.Graph}
 	add := func(parent string, title diag.Phrase) {
 		name := c.freeInstance(t.Name)
 		change, err := Instantiate(g.Result, parent, t.Name, name)
-		if err == nil && !atLimit(g.Result.App, t.Name) {
+		if err == nil && !atLimit(g.Result.App, t.Name) && !hasOtherImage(g.Result, parent, t.Name) {
 			list = append(list, Action{ID: "add.instance", Title: title, Kind: Insert, Change: change})
 		}
 	}
@@ -180,7 +205,7 @@ func (p place) imports(t *model.Component) (list []Action) {
 	for _, i := range p.graph.Imports(t) {
 		known[i.Prefix] = true
 	}
-	for _, v := range p.graph.Exports(t) {
+	for _, v := range ownExports(p.graph, t) {
 		prefix, _ := model.SplitName(v.Name)
 		known[prefix] = true
 	}
@@ -223,7 +248,7 @@ func (p place) below() (list []Action) {
 	c := &cure{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
 	for _, child := range firstOf(p.graph.Children(holder), 2*atMost) {
 		change, err := Instantiate(p.Result, path, child.Name, c.freeInstance(child.Name))
-		if err == nil && !atLimit(p.Result.App, child.Name) {
+		if err == nil && !atLimit(p.Result.App, child.Name) && !hasOtherImage(p.Result, path, child.Name) {
 			list = append(list, Action{
 				ID: "add.instance", Kind: Insert, Title: diag.Say("Add an instance of %s to %s", child.Name, path), Change: change,
 			})

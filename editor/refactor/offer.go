@@ -39,7 +39,7 @@ func Importables(g *model.Graph, t *model.Component) (list []Importable) {
 	for _, i := range g.Imports(t) {
 		known[i.Full()] = true
 	}
-	for _, v := range g.Exports(t) {
+	for _, v := range ownExports(g, t) {
 		known[v.Name] = true
 	}
 	for _, prefix := range exporters(g) {
