@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/internal/codec/javaprops"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/properties"
 )
@@ -90,7 +89,10 @@ func VariablesIn(f *properties.File) Variables {
 }
 
 // controlCodes writes control characters so that checks do not take them for the backslashes of a path.
-var controlCodes = strings.NewReplacer(`\\`, `\\`, `\t`, `\u0009`, `\n`, `\u000a`, `\f`, `\u000c`, `\r`, `\u000d`)
+var controlCodes = strings.NewReplacer(`\`, `\\`, "\t", `\u0009`, "\n", `\u000a`, "\f", `\u000c`, "\r", `\u000d`)
+
+// keyMarks escapes what would end a key, or make it a comment.
+var keyMarks = strings.NewReplacer(":", `\:`, "=", `\=`, "#", `\#`, "!", `\!`, " ", `\ `)
 
 // CanStore reports whether a file keeps a value as it is. Readers drop some invisible characters, which come with
 // pasted text.
@@ -101,7 +103,11 @@ func CanStore(value string) bool {
 
 // Line returns the line of a properties file that gives a key a value, without a finding.
 func Line(key, value string) string {
-	line := properties.Escape(controlCodes.Replace(javaprops.Encode(key, value, "")))
+	written := controlCodes.Replace(value)
+	if strings.HasPrefix(written, " ") {
+		written = `\` + written
+	}
+	line := properties.Escape(keyMarks.Replace(controlCodes.Replace(key)) + " = " + written + "\n")
 	if value != "" && strings.HasSuffix(line, " \n") { // editors remove such a blank
 		line = strings.TrimSuffix(line, " \n")
 		if value == " " {
