@@ -85,6 +85,7 @@ var keySamples = map[string][]string{
 	"build.builder":                 {"", image.BuilderDockerfile, image.BuilderPack},
 	"file.<NAME>":                   {"data", "text:a", "text:b"},
 	"file-mode.<NAME>":              {"data", "0440", "0400"},
+	"watch.<NAME>":                  {"data", "restart ./a", "restart ./b"},
 	"localhost":                     {"", "81:db:80", "82:db:80"},
 }
 

@@ -28,7 +28,7 @@ var withoutRoute = map[string]string{
 	"packages: upgrade": onFiles, "packages: restore": onFiles, "packages: remove": onFiles,
 	"learn: check": onFiles, "learn: list": onFiles, "learn: pack": onFiles, "learn: unpack": onFiles,
 
-	"init: init": onFiles,
+	"init: init": onFiles, "list: list": onFiles, "set: unset": onFiles,
 
 	"login: logout": onHost,
 
@@ -66,6 +66,7 @@ var wiring = []string{
 	"SplitReference", "TrustIn", "ClusterDomain",
 	"CheckKubeconfigs", "KubeconfigUses", "TargetUses", // the command itself reads the kubeconfig to reach a pod
 	"OwnerOf", "Owner.Secrets", // the command itself fetches the prices of a cloud
+	"CheckSystem",               // it only compares the name of a system
 	"ReadBuilt", "ReadTemplate", // they only read the files of a folder
 	"LockPath", "Planned", "ProjectOf", "Record.ForPlatform", // a build finds its project, its engine and its result
 }

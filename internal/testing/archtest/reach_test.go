@@ -315,6 +315,9 @@ var mayReach = []importRule{
 	{"runtime/build/mirrors", "it reads the settings of the user, and knows no builder", `
 		docker/aptconfig internal/shellword model/textfile github.com/pelletier/go-toml/v2 software.sslmate.com/...
 		golang.org/x/crypto`},
+	{"runtime/build/route", "it decides from values, and knows no builder", `
+		model model/source model/diag model/near model/textfile model/syntax model/tint model/properties model/image
+		docker/dockerfile github.com/moby/patternmatcher`},
 	{"runtime/build/snapshot", "it copies files, and knows no builder", `
 		internal/sys/atomicfile internal/sys/filelock internal/gitfiles model/textfile`},
 	{"runtime/bus", seam, values},

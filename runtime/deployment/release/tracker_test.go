@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/status"
@@ -103,7 +104,8 @@ func (a *fakeApp) must(err error) {
 func (a *fakeApp) add(w Wanted) Release {
 	choice, err := a.tracker.Choose(w, a.Present(), a.source)
 	a.must(err)
-	r, err := a.tracker.Add(Change{Choice: choice, Template: &template.Template{Dir: choice.Dir}, Before: a.Present()})
+	files := &template.Template{Dir: choice.Dir, App: &model.Application{}}
+	r, err := a.tracker.Add(Change{Choice: choice, Template: files, Before: a.Present()})
 	a.must(err)
 	return r
 }

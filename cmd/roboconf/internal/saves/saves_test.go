@@ -12,10 +12,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/build/route"
 	"github.com/roboconf/workbench/runtime/patch"
@@ -169,10 +169,12 @@ func (l *lab) write(name, text string) {
 
 func (l *lab) next() present.Save {
 	l.Helper()
+	ctx, cancel := context.WithTimeout(l.Context(), wait.Limit)
+	defer cancel()
 	select {
 	case s := <-l.reports:
 		return s
-	case <-time.After(time.Minute):
+	case <-ctx.Done():
 		l.Fatal("no report")
 		return present.Save{}
 	}
