@@ -31,6 +31,8 @@ type generated struct {
 	Start      string   `json:"start,omitempty"`
 	Program    string   `json:"app,omitempty"`
 	Dockerfile []string `json:"dockerfile,omitempty"`
+	// LabDotenv is set for new images. The environments of earlier ones go on reading .env.
+	LabDotenv bool `json:"labDotenv,omitempty"`
 	// Recipes are by process. They lack the variables of its services, which Bound has.
 	Recipes map[string][]string `json:"recipes"`
 	Bound   map[string][]string `json:"bound,omitempty"`

@@ -54,6 +54,8 @@ func (d *Draft) convert(ctx context.Context, p *program) error {
 		Dockerfile: lines(texts["Dockerfile"]),
 		Recipes:    map[string][]string{}, Services: p.services(),
 	}
+	last, err := readGenerated(d.files, p.Name) // update reports a damaged file
+	p.generated.LabDotenv = err != nil || last.LabDotenv
 	p.processes = nil
 	for _, s := range app.Services {
 		p.processes = append(p.processes, process{name: s.Name})
@@ -125,7 +127,7 @@ func (p *program) adapt(text string, s compose.Service, app *compose.Application
 	dir = strings.ReplaceAll(filepath.ToSlash(dir), "$", "$$")
 	text = withKey(withoutKeys(text, image.KeyPorts, image.KeyAliases, image.KeyHostname), image.KeyBuild, dir)
 	prefixes := image.Lab + image.Optional
-	if p.description.KeepsDotenv {
+	if p.description.KeepsDotenv || !p.generated.LabDotenv {
 		prefixes = image.Optional
 	}
 	text = withKey(text, image.KeyEnvFiles, prefixes+path.Join(dir, ".env"))

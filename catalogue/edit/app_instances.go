@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/roboconf/workbench/editor/detect"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/image"
 )
 
 // instantiateApp adds the instances of new processes but the release job, and the schedules of new tasks.
@@ -33,7 +33,7 @@ func (d *Draft) instantiateApp(p *program, added []string) error {
 			err = d.schedule(p, name)
 		case slices.Contains(p.manual, name):
 			_, err = d.machineType([]string{p.component(name)})
-		case detect.IsInteractive(name):
+		case image.IsInteractive(name):
 			line := p.processes[slices.IndexFunc(p.processes, func(line process) bool { return line.name == name })]
 			d.note("%s has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
 				name, web, line.command)

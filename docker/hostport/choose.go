@@ -53,6 +53,7 @@ type Host struct {
 	Listens  func(model.PublishedPort) bool
 	Kept     Assignments // of the application
 	Reserved []uint16    // that deployments have kept; they replace a busy port only if nothing else does
+	Pinned   bool        // a kept port is like a fixed one, because users know the address
 }
 
 // Choice is the answer to a Request.
@@ -60,7 +61,8 @@ type Choice struct {
 	Request
 	Port uint16 // 0 if it gets none
 	// Busy has the port that it would have got; nil if that was free.
-	Busy *Holder
+	Busy   *Holder
+	pinned bool // it gets none because of Host.Pinned
 }
 
 // Choose returns a choice for each request, fixed ports first. yields reports whether a request may get a port that it
@@ -101,6 +103,8 @@ func (h Host) choose(r Request, yields func(Holder) bool) Choice {
 		c.Port = first
 	case kept != 0 && h.holder(r, kept) == nil:
 		c.Port = kept
+	case kept != 0 && h.Pinned && !yields(*h.holder(r, kept)):
+		return Choice{Request: r, Busy: h.holder(r, kept), pinned: true}
 	case !r.IsFixed():
 		c.Port = h.free(r, r.Host, r.HostLast)
 	}
@@ -184,8 +188,8 @@ func (c Choice) Note() i18n.Text {
 
 // Refusal says why a machine gets no port.
 func (c Choice) Refusal() i18n.Text {
-	if !c.IsFixed() {
+	if !c.IsFixed() && !c.pinned {
 		return i18n.Textf("ports %d to %d of this host are in use, so %s gets none", c.Host, c.HostLast, c.Path)
 	}
-	return i18n.Textf("port %d of this host is in use by %s, so %s cannot get it", c.Host, c.Busy.Name, c.Path)
+	return i18n.Textf("port %d of this host is in use by %s, so %s cannot get it", c.Busy.Host, c.Busy.Name, c.Path)
 }

@@ -54,7 +54,7 @@ func TestUpSaysWhatProgramsDo(t *testing.T) {
 		},
 		"broken": {
 			line: `echo "KeyError: 'SECRET_KEY'"; echo bye; exit 3`, keys: "restart = no",
-			want: `ended with KeyError: 'SECRET_KEY' \(exit 3\); set SECRET_KEY in the file .env`,
+			want: `ended with KeyError: 'SECRET_KEY' \(exit 3\); set SECRET_KEY with roboconf config set --component Broken`,
 		},
 		"worker": {line: "sleep 600", keys: "timeout.start = 2s", want: "it runs, but listens on no port; .*remove web"},
 		"errors": {

@@ -40,6 +40,8 @@ type Source struct {
 	Port uint16
 	// FixedPorts publishes the program at its usual ports only, not at the first free ones from there.
 	FixedPorts bool
+	// DotenvEverywhere lets environments read .env, not only the lab.
+	DotenvEverywhere bool
 	// Describe returns the project's own program, with the given Dockerfile; "" to generate one. It is called without Files,
 	// for a Dockerfile, and for Compose files that only have servers. If it is nil, these are converted as they are.
 	Describe func(dockerfile string) (*Program, error)

@@ -230,7 +230,7 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 			s.Restart, release = "", s.Name
 		case next.command == "":
 			s.Restart = types.RestartPolicyOnFailure // it may be a script that ends
-		case detect.IsInteractive(next.name):
+		case image.IsInteractive(next.name):
 			s.Scale = new(0)
 			c.noteAt(next.at, s.Name, Changed, "",
 				"it has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",

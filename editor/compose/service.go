@@ -147,7 +147,7 @@ func (c *conversion) convertEnvironment(s *service) {
 		} else if onDisk != "" && !isFile(onDisk) {
 			c.note(s.Name, ToDo, "env_file", "%s is missing; %s", c.lines.shown(onDisk), c.copyAdvice(onDisk))
 		}
-		if filepath.Base(onDisk) == ".env" && (c.program == nil || !c.program.KeepsDotenv) {
+		if filepath.Base(onDisk) == ".env" && !c.source.DotenvEverywhere && (c.program == nil || !c.program.KeepsDotenv) {
 			name = image.Lab + name
 		}
 		files = append(files, name)

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/model/debian"
+	"github.com/roboconf/workbench/model/image"
 )
 
 // Language recognises the projects of one language.
@@ -161,14 +162,8 @@ func (p *Project) applyProcfile(d *Description) {
 // hasWorkers reports whether the Procfile has a process that keeps running, besides the web process.
 func (p *Project) hasWorkers() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(p.Processes)), func(name string) bool {
-		return name != WebProcess && name != ReleaseProcess && !IsInteractive(name)
+		return name != WebProcess && name != ReleaseProcess && !image.IsInteractive(name)
 	})
-}
-
-// IsInteractive reports whether a name is a usual one for a process that users start by hand.
-func IsInteractive(process string) bool {
-	const names = "console dbconsole shell dbshell bash repl irb tinker rake"
-	return slices.Contains(strings.Fields(names), strings.ToLower(process))
 }
 
 // choose returns the language of a project, and sets its Manifest.

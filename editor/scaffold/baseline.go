@@ -38,6 +38,8 @@ type baseline struct {
 	Balancer compose.Balancer `json:"balancer,omitempty"`
 	// PortRanges is set for new models. Earlier ones keep their fixed ports.
 	PortRanges bool `json:"portRanges,omitempty"`
+	// LabDotenv is set for new models. The environments of earlier ones go on reading .env.
+	LabDotenv bool `json:"labDotenv,omitempty"`
 	// Needs are the services that the user chose; nil for those that are proposed.
 	Needs []detect.Service `json:"needs,omitzero"`
 	// Packages are those that init has added. It does not add them again.
@@ -106,8 +108,9 @@ func (b baseline) encode() string {
 // with returns the choices of the last time, with the new ones.
 func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if o.Reset {
-		b = baseline{Name: b.Name, Packages: b.Packages, Local: b.Local, Files: b.Files}
+		b = baseline{Name: b.Name, Packages: b.Packages, Local: b.Local, Files: b.Files, LabDotenv: b.LabDotenv}
 	}
+	b.LabDotenv = b.LabDotenv || b.Files == nil
 	if b.Format == 0 {
 		b.Balancer, b.PortRanges = compose.ProposeBalancer, true
 	}

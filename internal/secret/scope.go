@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -100,17 +99,6 @@ func (s Scope) SetRevision(name string, revision int) error {
 		revision -= fallbacks[name]
 	}
 	return s.Own.writeCount(name, revision)
-}
-
-// Clear deletes the own secrets, except for some.
-func (s Scope) Clear(except []string) error {
-	names, err := s.Own.Names()
-	for _, name := range names {
-		if !slices.Contains(except, name) {
-			err = errors.Join(err, s.Remove(name))
-		}
-	}
-	return err
 }
 
 // counts returns the numbers in revisionsFolder. The map is never nil.

@@ -112,28 +112,28 @@ func (s Store) Missing(folder string, uses []Use) ([]Use, error) {
 // Allowed returns the Lines of a folder, with those that are allowed in the environment.
 func (s Store) Allowed(folder string) ([]string, error) {
 	lines, err := s.Lines(folder)
-	there, failed := s.Lines(s.there(folder))
+	there, failed := s.Lines(s.There(folder))
 	return append(lines, there...), errors.Join(err, failed)
 }
 
-// there returns the name under which the permissions of AllowThere are stored.
-func (s Store) there(folder string) string { return folder + " --at " + s.Environment }
+// There returns the name under which the permissions of AllowThere are stored.
+func (s Store) There(folder string) string { return folder + " --at " + s.Environment }
 
 // AllowThere allows more uses for a folder, only in the environment. Earlier ones stay, because the running release
 // may need them.
 func (s Store) AllowThere(folder string, uses []Use, now time.Time) error {
-	lines, err := s.Lines(s.there(folder))
+	lines, err := s.Lines(s.There(folder))
 	if err != nil {
 		return err
 	}
 	for _, u := range uses {
 		lines = append(lines, sum(u.Line))
 	}
-	return s.AllowLines(s.there(folder), lines, now)
+	return s.AllowLines(s.There(folder), lines, now)
 }
 
 // RemoveThere is Remove for the permissions of AllowThere.
-func (s Store) RemoveThere(folder string) error { return s.Remove(s.there(folder)) }
+func (s Store) RemoveThere(folder string) error { return s.Remove(s.There(folder)) }
 
 // Allow allows exactly these uses for a folder. It replaces earlier permissions.
 func (s Store) Allow(folder string, uses []Use, now time.Time) error {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/roboconf/workbench/model/command"
 	"github.com/roboconf/workbench/model/diag"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 )
 
@@ -46,6 +47,9 @@ func neverInstantiated(s *subject) (found []diag.Problem) {
 		}
 	}
 	for _, c := range s.graph.Uncounted(counts) {
+		if s.result.Images[c.Name] != nil && image.IsInteractive(c.Name) {
+			continue // an instance would fail without a terminal
+		}
 		found = append(found, onType(diag.XNeverInstantiated, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
 	return found

@@ -7,6 +7,7 @@ package image
 import (
 	"encoding/json"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/model/properties"
@@ -178,4 +179,10 @@ func Array(value string) (list []string, is bool) {
 func (s *Spec) SameImage(other *Spec) bool {
 	return s.Values[KeyImage] == other.Values[KeyImage] && s.Values[KeyBuild] == other.Values[KeyBuild] &&
 		s.Values[KeyPlatform] == other.Values[KeyPlatform] && maps.Equal(s.Family(KeyBuild+"."), other.Family(KeyBuild+"."))
+}
+
+// IsInteractive reports whether a name is a usual one for a process that users start by hand.
+func IsInteractive(process string) bool {
+	const names = "console dbconsole shell dbshell bash repl irb tinker rake"
+	return slices.Contains(strings.Fields(names), strings.ToLower(process))
 }

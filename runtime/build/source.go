@@ -63,10 +63,12 @@ func modelVariables(g *model.Graph, component string) map[string]bool {
 	return names
 }
 
+func (c *component) appJSON() string { return filepath.Join(c.sourceDir, "app.json") }
+
 // readAppJSON adds the defaults of an app.json (Heroku, "app.json Schema"). Other tools use that name too, so a file or
 // an entry of another form sets nothing.
 func (c *component) readAppJSON() {
-	file := filepath.Join(c.sourceDir, "app.json")
+	file := c.appJSON()
 	text, _ := readText(file)
 	var app struct{ Env map[string]any }
 	_ = json.Unmarshal([]byte(text), &app)
@@ -88,10 +90,14 @@ func (p *project) sealedSources() (all map[string]model.Env) {
 			if c.settings[name].Passed {
 				continue
 			}
-			if !LooksSecret(name, value) || len(value) < shortestSecret {
+			public := c.origins[name] == c.shown(c.appJSON()) // the source has that file in clear
+			if public || !LooksSecret(name, value) || len(value) < shortestSecret {
 				name, value = model.EnvEncoded+name, base64.StdEncoding.EncodeToString([]byte(name+"="+value))
 			}
-			values[name] = c.sealed(image.KeyEnvFiles, value)
+			if !public {
+				value = c.sealed(image.KeyEnvFiles, value)
+			}
+			values[name] = value
 		}
 		if len(values) == 0 {
 			continue

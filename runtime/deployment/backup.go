@@ -148,7 +148,10 @@ func (s *Running) addCredentials(m *backup.Manifest) error {
 		a.Generated = append(a.Generated, backup.Secret(g))
 	}
 	if err == nil {
-		a.Trust, err = s.opt.Trust.Allowed(s.Source)
+		a.Trust, err = s.opt.Trust.Lines(s.Source)
+	}
+	if err == nil {
+		a.EnvironmentTrust, err = s.opt.Trust.Lines(s.opt.Trust.There(s.Source))
 	}
 	if err == nil && s.Environment != "" {
 		a.TargetTrust, err = s.opt.Trust.Lines(In(s.Source, s.Environment))

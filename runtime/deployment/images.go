@@ -139,7 +139,7 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 	for _, name := range slices.Sorted(maps.Keys(l.EnvFiles)) {
 		file := l.EnvFiles[name]
 		if len(file.Lacking) > 0 {
-			notes = append(notes, planline.Notef("%s lacks %s, because only the lab reads %s; see roboconf config --help",
+			notes = append(notes, planline.Warningf("%s lacks %s, because only the lab reads %s; see roboconf config --help",
 				environment, strings.Join(file.Lacking, ", "), name))
 		}
 		if file.ReadAt != "" {

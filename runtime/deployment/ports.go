@@ -22,7 +22,8 @@ func (f *Record) planPorts(ctx context.Context, where platform.Provider, c *Plan
 		return nil
 	}
 	t := c.named
-	q := platform.PortQuery{App: f.Name, Stays: c.keepsMachine, Free: free, Promoted: c.New && f.Environment != ""}
+	q := platform.PortQuery{App: f.Name, Stays: c.keepsMachine, Free: free, Pinned: f.Environment != ""}
+	q.Promoted = c.New && q.Pinned
 	for m := range platform.Machines(t.App) {
 		if !c.keepsMachine(m.Path) {
 			m.Properties, _ = platform.Described(t.App.Graph, m, t.Targets)

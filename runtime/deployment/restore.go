@@ -214,7 +214,8 @@ func (r *restoration) addApplications() error {
 		known = known || app.Name != ""
 		a := r.manifest.Applications[f.Name]
 		err = f.Releases().DisableRollback() // later releases may run by now
-		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust))
+		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust),
+			r.addTrust(f.Owner().Trust().There(f.Source), a.EnvironmentTrust))
 		if f.Dir = r.dir; err == nil {
 			err = cmp.Or(r.addGenerated(f, a.Generated), r.addOwnSecrets(f, a))
 		}

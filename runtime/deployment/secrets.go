@@ -151,15 +151,6 @@ func (f Record) grantedSecrets() []string {
 	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(ofManager, name) })
 }
 
-// removeSecrets deletes the secrets that go with the data of an application. A lab keeps those of the user. Those of
-// the targets stay too, because the search for leftovers needs them.
-func (f Record) removeSecrets(app string) error {
-	if err := f.Generated().Remove(app); err != nil || f.Environment == "" {
-		return err
-	}
-	return f.Secrets().Clear(f.targetSecrets())
-}
-
 func (s *Running) secrets() secrets.Resolver {
 	f := s.Current()
 	r := secrets.NewResolver(s.Source, s.opt.Trust, f.machineSecrets(s.opt.Secret))

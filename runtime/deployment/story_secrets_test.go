@@ -386,3 +386,18 @@ func TestGeneratedSecretOfAnotherApplication(t *testing.T) {
 		}
 	})
 }
+
+func TestTypedSecretOutlivesTheVolumes(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		s := newSecretStory(t, shopDatabase)
+		s.Up()
+		record := s.Current()
+		s.Remove()
+		record.Environment = "prod"
+		s.Must(record.Secrets().Set("api", "key"))
+		s.Must(record.Volumes().RemoveSecrets(record.Name))
+		if !record.Secrets().Own.Has("api") {
+			t.Error("the secret is deleted")
+		}
+	})
+}

@@ -22,6 +22,7 @@ type PortQuery struct {
 	Stays    func(path string) bool // reports whether a machine exists, and keeps its ports
 	Free     bool                   // a fixed port that is busy is replaced by a free one
 	Promoted bool                   // the same, but only if another deployment of the same folder has it
+	Pinned   bool                   // a kept port counts as a fixed one
 }
 
 // PortPlan says which ports machines get.

@@ -63,6 +63,8 @@ type Application struct {
 	// Trust and TargetTrust have the digests of the lines that may use the host, of the model and of the targets.
 	Trust       []string `json:"trust,omitempty"`
 	TargetTrust []string `json:"targetTrust,omitempty"`
+	// EnvironmentTrust has those of the model that are only allowed in this environment.
+	EnvironmentTrust []string `json:"environmentTrust,omitempty"`
 }
 
 // Secret is a generated secret.

@@ -33,6 +33,7 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 			host.Holders[i].Leaves, plan.Held[h.Path] = !q.Stays(h.Path), append(plan.Held[h.Path], h.Host)
 		}
 	}
+	host.Pinned = q.Pinned
 	choices := host.Choose(requests, func(h hostport.Holder) bool { return q.Free || q.Promoted && h.Sibling })
 	for _, c := range choices {
 		if c.Port == 0 {

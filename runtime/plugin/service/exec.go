@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"slices"
@@ -56,6 +57,7 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 // complete adds the account and the port of an image. It creates what is missing before the first start.
 func (i *image) complete(in *ExecContext) error {
 	in.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
+	in.Client = cmp.Or(in.Client, clientOf(i.Args, in.Env))
 	switch {
 	case in.Port != 0:
 	case i.Web != nil:

@@ -85,8 +85,28 @@ func (o *secretOptions) set(cmd *cobra.Command, args []string) error {
 	}
 	if err == nil && o.own() {
 		o.s.Say("stored %s; to roll it out, run %s", args[0], appdir.SelectorOf(o.dir(), o.at).Apply())
+	} else if err == nil {
+		o.warnIfHidden(cmd, x, args[0])
 	}
 	return err
+}
+
+// warnIfHidden says where the application does not get a shared secret.
+func (o *secretOptions) warnIfHidden(cmd *cobra.Command, shared reach.Secrets, name string) {
+	var places []string
+	if o.at == "" {
+		places = reach.OwnersOfSecret(o.dir(), name)
+	} else if own, _ := (reach.Secrets{Client: shared.Client}).Names(cmd.Context()); slices.Contains(own, name) {
+		places = []string{o.at}
+	}
+	for _, at := range places {
+		args := name
+		if at == "" {
+			args += " --lab"
+		}
+		o.s.Say("warning: the application has its own secret %s, which hides the shared one; to change it, run %s",
+			name, appdir.SelectorOf(o.dir(), at).CommandWith("secret set", args))
+	}
 }
 
 // list prints the names that an application can refer to, and says which of them are only fallbacks.

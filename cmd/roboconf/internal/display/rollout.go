@@ -13,7 +13,8 @@ import (
 
 // AdviseUpgrade names the command that upgrades outdated instances.
 func AdviseUpgrade(of appdir.Selector) i18n.Text {
-	return i18n.Textf("outdated instances run older files; to upgrade them, run %s", of.Apply("--restart"))
+	return i18n.Textf("outdated instances have older files or secrets; %s rolls out secrets; to upgrade all, run %s",
+		of.Apply(), of.Apply("--restart"))
 }
 
 // notUndone reports whether the instances are still as an aborted rollout with an order has left them.

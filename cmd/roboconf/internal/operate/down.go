@@ -217,7 +217,8 @@ func DestroyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 			return takeDown(cmd, s, h, args, volumes)
 		},
 	}
-	cmd.Flags().BoolVar(&volumes, "volumes", false, "also remove the volumes of its machines (machine.volumes)")
+	cmd.Flags().BoolVar(&volumes, "volumes", false,
+		"also remove the volumes of its machines (machine.volumes), its generated passwords and its kept ports")
 	reach.AddConfirm(cmd)
 	addLost(cmd)
 	return cmd

@@ -2,6 +2,8 @@ package reach
 
 import (
 	"context"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -68,4 +70,18 @@ func routeOf[R any](x Secrets, own, shared R) R {
 		return shared
 	}
 	return own
+}
+
+// OwnersOfSecret returns the environments on this host in which the application in a folder has a secret of its own;
+// "" is the lab. A folder without an application has none.
+func OwnersOfSecret(dir, name string) []string {
+	root, err := deployment.Root(os.Getenv)
+	owner, failed := deployment.OwnerOf(root, appdir.ModelOf(dir), "")
+	if err != nil || failed != nil {
+		return nil
+	}
+	return slices.DeleteFunc(append([]string{""}, environment.List(owner.Source)...), func(at string) bool {
+		owner.Environment = at
+		return !owner.Secrets().Own.Has(name)
+	})
 }

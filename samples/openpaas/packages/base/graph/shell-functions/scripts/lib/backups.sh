@@ -52,11 +52,20 @@ how_to_move() {
 	echo "To move them, run roboconf run $1-backup there, then come back with \"folder: $folder/$2;\" in the instance"
 }
 
-# require_backup PACKAGE FILE fails if such a move lacks its backup. The data of each server have that file.
+# last_change FOLDER PATTERN prints when the newest of some files was written, in seconds.
+last_change() { find -H "$1" -type f -name "$2" -printf '%Ts\n' | sort -n | tail -n 1; }
+
+# require_backup PACKAGE FILE fails if such a move lacks a recent backup. The data of each server have that file.
+# A server writes when it stops, so its files are always somewhat newer than the backup.
 require_backup() {
-	[[ ! -e ${folder%/*}/data/$2 ]] || compgen -G "$backups/*.[0-9]*.dump" >/dev/null ||
-		fail "${folder%/*} has data, but $backups has no backup, so the server would be empty." \
-			"Go back to that folder and its version, and run roboconf run $1-backup"
+	local former=${folder%/*} minutes advice="Go back to that folder and its version, and run roboconf run $1-backup"
+	[[ -e $former/data/$2 ]] || return 0
+	compgen -G "$backups/*.[0-9]*.dump" >/dev/null ||
+		fail "$former has data, but $backups has no backup, so the server would be empty." "$advice"
+	minutes=$((($(last_change "$former/data" '*') - $(last_change "$backups" '*.[0-9]*.dump')) / 60))
+	((minutes <= 15)) ||
+		fail "the server of $former ran for $minutes minutes after its last backup, so data may be lost." \
+			"$advice. If nothing was written since, touch that backup in $backups"
 }
 
 # restore_all loads the newest backup of each database into a new server.
