@@ -186,7 +186,11 @@ func (b *background) after(change func(), pattern string) {
 }
 
 func (p project) watch() *background {
-	b := p.start(p.command("roboconf", "up", "--watch"))
+	cmd := p.command("roboconf", "up", "--watch")
+	if _, is := p.t.(*testing.T); is {
+		cmd.Env = append(cmd.Env, "GOGC=25") // its size must show what it keeps, not its garbage
+	}
+	b := p.start(cmd)
 	b.await(0, "watching for changes")
 	return b
 }
