@@ -107,3 +107,26 @@ func TestPatchRunsAJobAgain(t *testing.T) {
 	h.Do(manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Request{Path: "/job"}}}})
 	expect(lifecycle.Starting, 3)
 }
+
+// LC-178.
+func TestDatabaseStaysWhileItsJobRuns(t *testing.T) {
+	g := Graph("VM target", "DB < VM exports ip", "Job < VM imports DB.ip")
+	h := New(&model.Application{
+		Graph:     g.WithPolicies(map[string]model.Policy{"Job": {Job: true}}),
+		Instances: Tree("/db VM", "/db/it DB", "/job VM", "/job/it Job"),
+	})
+	do(t, h, manager.DeployAndStart{})
+	h.Advance(time.Minute)
+	h.Hold = true
+	h.Inject("/job", agent.ServiceChanged{Path: "/job/it", State: agent.ServicePatched})
+	h.Advance(time.Minute)
+	h.Hold = false
+	h.Do(manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Request{Path: "/db"}}}})
+	if h.Advance(5 * time.Minute); h.State("/db/it") != lifecycle.DeployedStarted {
+		t.Fatal(h.States())
+	}
+	h.End("/job", agent.Ended{})
+	if h.Advance(5 * time.Minute); h.State("/db/it") != lifecycle.NotDeployed {
+		t.Fatal(h.States())
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/operation"
 )
@@ -138,12 +139,37 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 	return others, ""
 }
 
-// awaitJobs holds a step that would interrupt a job.
+// awaitJobs holds a step that would interrupt a job, or take away what one imports, such as its database.
 func (r *Run) awaitJobs(top int32) progress {
-	for _, i := range r.Subtree(r.At(top).Path, false) {
-		if n := r.At(i); n.State == lifecycle.Starting && r.Graph().Policy(n.Component).Job && n.Reachable {
+	g, path := r.Graph(), r.At(top).Path
+	var exported []string
+	for _, i := range r.Subtree(path, false) {
+		n := r.At(i)
+		if r.runsJob(i) {
+			return r.waitsFor(i, "%s starts")
+		} else if c := g.Component(n.Component); c != nil && n.started() {
+			exported = append(exported, bind.Prefixes(g, c)...)
+		}
+	}
+	var importers []string
+	for _, c := range g.Components() {
+		imports := func(n bind.Need) bool { return slices.Contains(exported, n.Prefix) }
+		if g.Policy(c.Name).Job && slices.ContainsFunc(bind.Needs(g, c), imports) {
+			importers = append(importers, c.Name)
+		}
+	}
+	if importers == nil {
+		return progress{}
+	}
+	for _, i := range r.Subtree("", false) {
+		if slices.Contains(importers, r.At(i).Component) && r.runsJob(i) {
 			return r.waitsFor(i, "%s starts")
 		}
 	}
 	return progress{}
+}
+
+func (r *Run) runsJob(i int32) bool {
+	n := r.At(i)
+	return n.State == lifecycle.Starting && r.Graph().Policy(n.Component).Job && n.Reachable
 }
