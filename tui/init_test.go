@@ -77,10 +77,10 @@ func TestInitIsOfferedInAProjectWithoutAModel(t *testing.T) {
 	p.See("The model needs no change")
 	p.setDockerfile("FROM node\nEXPOSE 4000\n")
 	p.Keys("esc", "ctrl+k", "I")
-	p.See("Update the model", "web  build .  4000:4000")
+	p.See("Update the model", "web  build .  4000-4099:4000")
 	p.Keys("enter")
 	p.See("port = 4000;") // the open file follows
-	if recipe := p.read("roboconf/graph/Web/recipe.properties"); !strings.Contains(recipe, "4000:4000") {
+	if recipe := p.read("roboconf/graph/Web/recipe.properties"); !strings.Contains(recipe, "4000-4099:4000") {
 		t.Errorf("the recipe is not updated:\n%s", recipe)
 	}
 

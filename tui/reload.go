@@ -47,7 +47,7 @@ func (rs *runs) reloadActions() []pane.Action {
 			rs.texts.savedAll(func() { rs.reloadDue = reloadWanted })
 		}),
 		act("run.eager", "shift+f2", title, never, rs.toggleLiveReload),
-		act("run.migrate", "", "Run the migrations of the project again", now, func() {
+		act("run.migrate", "", "Run migrations again", now, func() {
 			if saver, is := rs.lab.(live.Saver); is {
 				rs.message = pane.Tell{Text: "running the migrations"}
 				saver.Migrate()
