@@ -56,7 +56,10 @@ func (p *project) findDjango() bool {
 	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
 		call := manageInBuild(manage, search(demanded))
 		line := call + " collectstatic --noinput"
-		if !slices.ContainsFunc(roots, func(m detect.Match) bool { return commonSettings.MatchString(m.At.File) }) {
+		always := func(m detect.Match) bool { // an indented setting has a condition
+			return commonSettings.MatchString(m.At.File) && strings.HasPrefix(p.LineAt(m.At), m.Groups[0])
+		}
+		if !slices.ContainsFunc(roots, always) {
 			line = "if " + call + " diffsettings | grep ^STATIC_ROOT; then " + line + "; fi"
 		}
 		p.prepare = append(p.prepare, line)
