@@ -22,6 +22,8 @@ type advised struct {
 	output int64
 	// guess means that the fix is only worth giving if the program has printed no exception.
 	guess bool
+	// otherCheck means that the fix changes the check.
+	otherCheck bool
 }
 
 const ownCause = math.MaxInt64
@@ -91,6 +93,9 @@ func (v *service) explainEarlyEnd(r plugin.Result, background bool) (_ plugin.Re
 func (v *service) explainUnready(err error) (message i18n.Text, output string) {
 	want, _ := v.current()
 	a, isWeb := errors.AsType[advised](err)
+	if a.otherCheck && want.former != nil { // after a save, the code is the cause
+		a.fix, err = "", i18n.Errorf(a.problem)
+	}
 	f := v.finding(a.output)
 	switch {
 	case !isWeb && f.Kind < cause.Exception:

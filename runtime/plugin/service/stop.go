@@ -49,12 +49,30 @@ func (v *service) stop(ctx context.Context, how stopping) (killed bool, err erro
 	within, cancel := context.WithTimeout(ctx, how.grace)
 	defer cancel()
 	if v.daemon.Alive() && v.signalMain(how.signal) == nil {
+		v.wake(within)
 		select {
 		case <-v.daemon.Done():
 		case <-within.Done():
 		}
 	}
 	return v.daemon.Stop(within, how.grace)
+}
+
+// wake connects to a web server that has got its stop signal, until its port closes. The threaded worker of gunicorn
+// sees the signal only after the next connection, or else after a second (workers/gthread.py of 21.2, run).
+func (v *service) wake(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_, rec := v.current()
+	for open := rec.Web.IsValid(); open; open = accepts(dialAddress(rec.Web, false)) {
+		select {
+		case <-time.After(10 * time.Millisecond):
+		case <-v.daemon.Done():
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // signalMain sends a signal to the main process alone.

@@ -231,9 +231,11 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 		return lasted >= errorTime, a
 	case closed:
 		a.problem = i18n.Textf("it listens on %s, but closes the connection of %s without an answer", e.at, request)
+		a.otherCheck = true
 		return lasted >= 2*errorTime, a
 	case silent:
 		a.problem = i18n.Textf("it listens on %s, but does not answer %s within %v", e.at, request, pageTime)
+		a.otherCheck = true
 		return true, a
 	case hostRefused:
 		name, _, _ := strings.Cut(s.web.Host, ":")
@@ -245,7 +247,7 @@ func (s *webSearch) answerError(e *endpoint) (overdue bool, err error) {
 	if status < http.StatusInternalServerError {
 		return false, nil
 	}
-	a.problem, a.guess = i18n.Textf("it answers %s with %d", request, status), false
+	a.problem, a.guess, a.otherCheck = i18n.Textf("it answers %s with %d", request, status), false, true
 	a.fix = i18n.Textf("to check another path, write web = %d/PATH into its recipe", s.web.Port)
 	if isUnavailable(status) {
 		return lasted >= unavailableTime, a
