@@ -25,7 +25,7 @@ const (
 
 var saveWords = [saveResults]i18n.Text{
 	Ran: "[[save]]ran %s", Compiled: "compiled and restarted %s", Restarted: "[[save]]restarted %s", Copied: "copied to %s",
-	Mounted: "mounted in %s", Waits: "kept for the start of %s",
+	Mounted: "mounted in %s", Waits: "will reach %s at the next start",
 }
 
 // Save is what happened to saved files in a lab.
@@ -82,7 +82,7 @@ func (s Save) result() i18n.Text {
 	switch {
 	case s.At.IsZero():
 		return i18n.Join("; ", s.Problems...)
-	case len(s.Problems) > 0:
+	case len(s.Problems) > 0, len(parts) == 1 && len(s.Results[Waits]) > 0:
 		return s.timed(i18n.Join("; ", slices.Concat(s.Problems, parts)...))
 	case len(parts) > 0:
 		return s.of(i18n.Textf("%s in %.2f s", i18n.Join(", ", parts...), s.Took.Seconds()))

@@ -28,13 +28,21 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 		} else if strings.HasPrefix(note, template.WarningMark) {
 			line.Kind = planline.Warning
 		} else if m := builtOnFallback.FindStringSubmatch(note); m != nil {
-			line = planline.Notef("%s is built on %s", m[1], i18n.Textf("%s in place of %s, because no registry answers", m[2], m[3]))
+			line = baseLine(m[1], i18n.Textf("%s in place of %s, because no registry answers", m[2], m[3]))
 		} else if m := builtOn.FindStringSubmatch(note); m != nil {
-			line = planline.Notef("%s is built on %s", m[1], m[2])
+			line = baseLine(m[1], i18n.Raw(m[2]))
 		}
 		notes = append(notes, line)
 	}
 	return notes
+}
+
+// baseLine words the note about the base of an image, which several components may share.
+func baseLine(components string, base i18n.Text) planline.Line {
+	if strings.Contains(components, ",") {
+		return planline.Notef("%s are built on %s", components, base)
+	}
+	return planline.Notef("%s is built on %s", components, base)
 }
 
 // copyLine words the note about a mount that became a copy.

@@ -283,6 +283,7 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 		if t.err != nil || t.outcome.Failed() || t.outcome.State == patch.Idle {
 			return
 		}
+		defer r.announce(i18n.Textf("%s was restarted, and is not ready yet", t.Path))()
 		if t.outcome, t.err = t.machine.conn.Settled(settling, t.Path); t.err != nil && settling.Err() != nil {
 			t.outcome, t.err = patch.Outcome{State: patch.Unready, Cause: "did not answer before the next save"}, nil
 		}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,6 +43,7 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "If the application is deployed, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
 			"it needs and which instances export it, then simulates the deployment and shows when the instance starts. If it does not start, shows\n" +
 			"the reason and the smallest change that fixes it.\n" +
+			"A deployed machine is explained with the instances on it, and the exit code is 1 if one of them is not started.\n" +
 			"Exit code: 0 it is started, or starts in the simulation, 1 it does not or that is not known, 2 the command could not run.",
 		Example: "  roboconf why samples/lamp /app1/tomcat/guestbook",
 		Args:    cli.RangeArgs(1, 2),
@@ -89,7 +91,7 @@ func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, why
 	if err := write(s, v); err != nil {
 		return err
 	}
-	if !v.Started {
+	if !v.Started || v.incomplete {
 		return cli.ErrProblems
 	}
 	return nil
@@ -110,12 +112,44 @@ func whyThere(ctx context.Context, h *reach.Host, what, path string) (v whyView,
 		return v, false, err
 	}
 	state, since := e.Now()
-	return whyView{
+	v = whyView{
 		Path: path, Component: e.Component, Parent: model.Parent(path), Needs: []needView{}, Deployed: f.Name, State: state,
 		Since: &since, Started: e.Started(), Reasons: e.Reasons, Advice: e.Advice,
 		Condition: e.Condition, Upgrade: e.Upgrade, Release: e.Release,
 		unknown: e.Unknown, problem: e.State == lifecycle.Problem && (e.Machine || e.Unreachable == nil),
-	}, true, nil
+	}
+	if e.Machine && v.Started {
+		err = v.addInstances(ctx, f.Client)
+	}
+	return v, true, err
+}
+
+// addInstances explains the topmost instances on a machine that are not started.
+func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
+	status, err := client.Get(ctx, c, api.GetStatus, api.None{})
+	if err != nil {
+		return err
+	}
+	started := map[string]bool{v.Path: true}
+	for _, i := range status.Instances { // parents come first
+		if !started[model.Parent(i.Path)] {
+			continue
+		}
+		if started[i.Path] = i.Started(); i.Started() {
+			continue
+		}
+		e, err := client.Get(ctx, c, api.GetWhy, api.PathQuery{Path: i.Path})
+		if err != nil {
+			return err
+		}
+		v.incomplete, v.Reasons = v.incomplete || !e.Started(), append(v.Reasons, e.Reasons...)
+		for _, a := range e.Advice {
+			if !slices.Contains(v.Advice, a) {
+				v.Advice = append(v.Advice, a)
+			}
+		}
+	}
+	return nil
 }
 
 // paths returns the paths of all instances, shortened if there are many.
@@ -157,6 +191,7 @@ type whyView struct {
 	Release   api.ReleaseName `json:"release,omitzero"`
 
 	unknown, problem bool // what State says
+	incomplete       bool // it is a started machine with an instance that is not
 }
 
 // needView is an imported prefix with the instances that export it.

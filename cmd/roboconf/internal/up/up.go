@@ -223,6 +223,9 @@ func (o options) run(ctx context.Context, s cli.Streams, dir string) (err error)
 	}
 	dir, o.attached = d.Source, o.attached || o.verbose
 	u := &runner{options: o, dir: dir, c: d.Client, out: newWriter(s, o.selector(dir), o.format)}
+	if o.watch {
+		u.out.retried = map[string]string{}
+	}
 	if u.manager, err = o.managerRequest(); err != nil {
 		return err
 	}

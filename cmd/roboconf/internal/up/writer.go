@@ -29,6 +29,8 @@ type writer struct {
 	json   bool
 	faults bool // see options
 	record *recorder
+	// retried has the printed failure of each instance that is tried again; nil if all tries are printed.
+	retried map[string]string
 	// output returns the last lines of a failed recipe; nil while nothing runs.
 	output func(path, op string) []string
 	told   map[string]failed    // the failure of each instance that was shown last
@@ -190,7 +192,7 @@ func (w *writer) probe(at string, e feed.Event) {
 func (w *writer) change(at string, e feed.Event) {
 	fresh := e.Failure != nil && !w.told[e.Path].at.Equal(e.Failure.Time)
 	if e.From == e.To && !fresh && e.To != lifecycle.Problem {
-		if e.Why == message.WhyRestarting {
+		if e.Why == message.WhyRestarting && w.retried[e.Path] == "" {
 			w.say("%s %s %s", at, e.Path, e.Cause)
 		}
 		return
@@ -212,10 +214,28 @@ func (w *writer) change(at string, e feed.Event) {
 	if e.From == e.To {
 		text = w.s.Text("%s %s is still %s  %s", at, e.Path, to, e.Cause)
 	}
+	output := ""
 	if fresh {
-		text += w.s.Text(failureOf(e)) + w.newOutput(e)
+		output = w.newOutput(e)
+		text += w.s.Text(failureOf(e)) + output
 	}
-	w.print("%s", text)
+	if !w.repeats(e, fresh) || output != "" {
+		w.print("%s", text)
+	}
+}
+
+// repeats reports whether an event only begins another try, or ends it like the one before.
+func (w *writer) repeats(e feed.Event, fresh bool) bool {
+	before, retried := w.retried[e.Path]
+	switch {
+	case w.retried != nil && fresh && !e.Failure.Next.IsZero() && !e.Failure.OfMachine():
+		w.retried[e.Path] = withoutPath(e.Failure.Reason(), e.Path)
+		return retried && before == w.retried[e.Path]
+	case !fresh && e.To == lifecycle.Starting:
+		return retried
+	}
+	delete(w.retried, e.Path)
+	return false
 }
 
 // newOutput returns the last output of the recipe that has failed; "" if an earlier try had the same.

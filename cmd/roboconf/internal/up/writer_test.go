@@ -126,3 +126,22 @@ func TestRepeatedReasonsAreFoundWithoutTheirWording(t *testing.T) {
 		}
 	}
 }
+
+func TestWatchTellsARepeatedFailureOnce(t *testing.T) {
+	var out bytes.Buffer
+	w := newWriter(cli.Streams{Out: &out, Err: &out}, appdir.Selector{}, "text")
+	w.retried = map[string]string{}
+	change := func(from, to lifecycle.State, f *lifecycle.Failure) {
+		w.event(feed.Event{Path: "/web/web", What: feed.Changed, From: from, To: to, Failure: f})
+	}
+	for try, reason := range []string{"KeyError", "KeyError", "NameError", "NameError"} {
+		at := time.Unix(int64(try), 0)
+		change(lifecycle.Starting, lifecycle.Unresolved,
+			&lifecycle.Failure{Operation: "start", Message: reason, Time: at, Next: at.Add(time.Second)})
+		change(lifecycle.Unresolved, lifecycle.Starting, nil)
+	}
+	change(lifecycle.Starting, lifecycle.DeployedStarted, nil)
+	if text := out.String(); strings.Count(text, "\n") != 3 || !strings.Contains(text, "NameError") {
+		t.Error(text)
+	}
+}
