@@ -43,6 +43,12 @@ func (h *Handler) Shell(ctx context.Context, s target.Spec, t Terminal, command 
 	if err == nil {
 		exit, err = e.Shell(ctx, s.ID, t, command)
 	}
+	if absent(err) || conflicts(err) { // 404 and 409 of the Engine API, "Create an exec instance"
+		stopped := Classify("open a shell on", s, err)
+		stopped.Err = i18n.Errorf("its machine is stopped or being replaced")
+		stopped.Fix = "try again when roboconf status shows it as started"
+		return exit, stopped
+	}
 	return exit, failure("open a shell on", s, err)
 }
 

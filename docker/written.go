@@ -3,6 +3,7 @@ package docker
 import (
 	"archive/tar"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"io/fs"
@@ -209,7 +210,25 @@ func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return withTemporaryFile(func(chosen *os.File) error { return c.copyNewer(ctx, saved, own, chosen) })
+	return withTemporaryFile(func(whole *os.File) error {
+		size, err := io.Copy(whole, saved)
+		if err != nil {
+			return err
+		}
+		archive := io.NewSectionReader(whole, 0, size)
+		return withTemporaryFile(func(chosen *os.File) error { return c.copyNewer(ctx, archive, own, chosen) })
+	})
+}
+
+// hasEqual reports whether a container has the file whose header was just read from an archive. In doubt it has not.
+func (c inspected) hasEqual(ctx context.Context, head *tar.Header, archive *io.SectionReader) bool {
+	at, _ := archive.Seek(0, io.SeekCurrent) // cannot fail; a tar.Reader does not read ahead
+	ours, theirs := sha256.New(), sha256.New()
+	_, err := io.Copy(ours, io.NewSectionReader(archive, at, head.Size))
+	return err == nil && c.readFile(ctx, head.Name, func(_ *tar.Header, in io.Reader) error {
+		_, err := io.Copy(theirs, in)
+		return err
+	}) == nil && slices.Equal(ours.Sum(nil), theirs.Sum(nil))
 }
 
 // copyNewer copies the files of an archive into a container. A file that has become a link or a part of a volume goes
@@ -217,11 +236,16 @@ func (c inspected) merge(ctx context.Context, saved io.Reader) error {
 // which other processes may have filled, an empty file replaces nothing. The engine answers no other request about the
 // files of a container during a copy, so the choice is first written to a file. own are the written files of the
 // container, sorted. They keep their names while it runs, because its program may have them open.
-func (c inspected) copyNewer(ctx context.Context, saved io.Reader, own []string, chosen *os.File) error {
+func (c inspected) copyNewer(ctx context.Context, saved *io.SectionReader, own []string, chosen *os.File) error {
 	archive, missing := tar.NewWriter(chosen), map[string]bool{}
 	var names []string
 	err := filterArchive(archive, saved, func(head *tar.Header) (bool, error) {
-		defer func() { names = append(names, head.Name) }()
+		ofImage := false
+		defer func() {
+			if !ofImage {
+				names = append(names, head.Name)
+			}
+		}()
 		if missing[path.Dir(head.Name)] {
 			missing[head.Name] = true
 			return true, nil
@@ -243,6 +267,9 @@ func (c inspected) copyNewer(ctx context.Context, saved io.Reader, own []string,
 		})
 		switch {
 		case head.Typeflag != tar.TypeReg || !got.Stat.Mode.IsRegular() || shared && head.Size == 0:
+			return false, nil
+		case !shared && got.Stat.Size == head.Size && c.hasEqual(ctx, head, saved):
+			ofImage = true
 			return false, nil
 		case shared && got.Stat.Size == 0 && !inUse, !shared && !newer:
 			return true, nil

@@ -178,6 +178,45 @@ func (f *Flow) Of(name string) (fate Fate) {
 	return fate
 }
 
+// Origin returns the file of the context that the build would copy to a place; "" for none. Of several, it takes one
+// that exists, else that of the last COPY.
+func (f *Flow) Origin(place string) (origin string) {
+	for _, s := range f.stages {
+		for _, t := range s.steps {
+			if !t.copies() || t.Heredoc || t.hasFlag("from") {
+				continue
+			}
+			for _, name := range f.candidates(t, place) {
+				arrives := slices.ContainsFunc(f.Of(name).Places, func(p Place) bool { return p.Path == place })
+				if arrives && (origin == "" || !f.o.Exists(origin)) {
+					origin = name
+				}
+			}
+		}
+	}
+	return origin
+}
+
+// candidates returns the names in the sources of a COPY that end like a place.
+func (f *Flow) candidates(t step, place string) (names []string) {
+	for _, source := range t.Args[:len(t.Args)-1] {
+		switch source = path.Join(".", source); {
+		case strings.ContainsAny(path.Dir(source), "*?[$:"):
+		case strings.ContainsAny(source, "*?[$:"):
+			names = append(names, path.Join(path.Dir(source), path.Base(place)))
+		case f.o.Exists(source):
+			names = append(names, source)
+		default:
+			for at, c := range place {
+				if c == '/' {
+					names = append(names, path.Join(source, place[at:]))
+				}
+			}
+		}
+	}
+	return names
+}
+
 // mounts reports whether a RUN gets a file by a bind mount, which is the default type.
 func (f *Flow) mounts(t step, name string, fates map[*stage]Fate) bool {
 	for _, flag := range t.Flags {

@@ -16,6 +16,9 @@ func (p *project) checkExec() {
 	p.expect(p.run("roboconf", "exec", "web", "--", "sh", "-c", `echo "$(ls app.py) as $(id -u) $DATABASE_URL"`),
 		"app.py"+notRoot+` postgresql://\w+:[^@$]+@`)
 	p.run("roboconf", "exec", "schema", "--", "true")
+	p.run("roboconf", "exec", "web", "--", "sh", "-c", "mkdir made && echo pass | tee made/a.py made/a.db")
+	p.expect(p.run("sh", "-c", "cat made/* && rm -r made"), "^pass\n$")
+	p.run("roboconf", "exec", "web", "--", "rm", "-r", "made")
 	psql := p.command("roboconf", "exec", "postgresql")
 	psql.Stdin = strings.NewReader("SELECT * FROM seen;")
 	out, err := psql.CombinedOutput()

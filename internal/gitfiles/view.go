@@ -70,3 +70,22 @@ func (v *View) Admits(name string, folder bool) bool {
 	}
 	return !ignore.excludes(ignore.last(name, folder)) || folder && v.own.keepBelow(name)
 }
+
+// Ignored returns a function that reports whether git ignores a file of a folder. Neither the file nor the folders
+// between them need exist.
+func Ignored(ctx context.Context, dir string) (func(name string) bool, error) {
+	v, err := Query{Dir: dir}.View(ctx)
+	if err != nil {
+		return nil, err
+	}
+	_, known, err := askGit(ctx, dir)
+	return func(name string) bool {
+		for at, c := range name {
+			if above := name[:at]; c == '/' && !v.HasFolder(above) && v.Admits(above, true) {
+				v.ignore[above] = v.ignore[path.Dir(above)]
+			}
+		}
+		return !v.HasFile(name) &&
+			(!v.Admits(name, false) || known && git(ctx, dir, "check-ignore", "-q", "./"+name).Run() == nil)
+	}, err
+}

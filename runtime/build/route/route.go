@@ -111,6 +111,21 @@ func (r *Route) Of(file string) Effect {
 	return e
 }
 
+// SourceOf returns the file of this host that the build would copy to a place, if its name is that of source.
+func (r *Route) SourceOf(place string) (file string, is bool) {
+	switch path.Ext(place) {
+	case ".sql", ".json", ".xml", ".mako": // elsewhere they may be dumps
+		is = migration.MatchString(place) || path.Base(place) == "package.json"
+	default:
+		is = code.MatchString(place) || path.Ext(place) == ".po"
+	}
+	if !is || r.Flow == nil {
+		return "", false
+	}
+	name := r.Flow.Origin(place)
+	return filepath.Join(r.Context, name), name != ""
+}
+
 func (r *Route) byMounts(file string, e Effect) Effect {
 	if e.Rebuild && dockerfile.IsManifest(filepath.ToSlash(file)) {
 		return e

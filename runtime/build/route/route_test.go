@@ -1,6 +1,7 @@
 package route_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -82,6 +83,20 @@ func TestReloads(t *testing.T) {
 	} {
 		if got := route.ReloadsOf(strings.Fields(line), nil, scripts); got != want {
 			t.Errorf("%s: %v, want %v", line, got, want)
+		}
+	}
+}
+
+func TestSourceOfAPlace(t *testing.T) {
+	const text = "FROM python\nWORKDIR /app\nCOPY src .\nCOPY run.sh *.txt ./\n"
+	exists := func(name string) bool { return name == "run.sh" }
+	r := route.Route{Context: "p", Flow: dockerfile.NewFlow(text, dockerfile.Settings{Exists: exists})}
+	for place, want := range map[string]string{
+		"/app/shop/migrations/1.py": "p/src/shop/migrations/1.py", "/app/run.sh": "p/run.sh",
+		"/app/db.sqlite3": "", "/app/dump.sql": "", "/srv/a.py": "",
+	} {
+		if got, is := r.SourceOf(place); is != (want != "") || is && filepath.ToSlash(got) != want {
+			t.Errorf("%s: %q, %v", place, got, is)
 		}
 	}
 }

@@ -155,6 +155,12 @@ func (b *batch) put(name string, n node) error {
 		return b.replace(name, nil, n)
 	}
 	return withNode(name, func(has node) error {
+		if n.mode.IsRegular() && has.mode.IsRegular() && b.written(name, old) {
+			if n.mode = has.mode; !n.equals(has) {
+				return errWritten
+			}
+			return b.adopt(name, old)
+		}
 		if n.equals(has) {
 			return errEqual
 		}
@@ -167,6 +173,15 @@ func (b *batch) put(name string, n node) error {
 		}
 		return b.replace(name, old, n)
 	})
+}
+
+// adopt makes a file that the program has written count as a copy, because the client has the same.
+func (b *batch) adopt(name string, info fs.FileInfo) error {
+	if lstat(name+"-wal") != nil { // see written
+		return errEqual
+	}
+	e := Entry{Path: name, Origin: cmp.Or(b.ledger.entries[name].Origin, adopted), Stamps: [2]Stamp{stampOf(info)}}
+	return errors.Join(b.recordFolder(path.Dir(name)), b.ledger.set(e))
 }
 
 // replace writes a node beside a path, and renames it.

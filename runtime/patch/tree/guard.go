@@ -100,7 +100,8 @@ func (b *batch) check(top string) error {
 
 // written reports whether the program has written a file.
 func (b *batch) written(name string, info fs.FileInfo) bool {
-	if b.inherited[name] || lstat(name+"-wal") != nil { // SQLite writes there first (sqlite.org/wal.html)
+	inherited := b.inherited[name] && b.ledger.entries[name].Origin != adopted
+	if inherited || lstat(name+"-wal") != nil { // SQLite writes there first (sqlite.org/wal.html)
 		return true
 	}
 	if e, has := b.ledger.entries[name]; has {

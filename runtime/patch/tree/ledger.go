@@ -22,6 +22,7 @@ const (
 	added                   // missing
 	saved                   // what is among the originals
 	forgotten               // missing, as it is now; this line removes the entry
+	adopted                 // unknown, because the program has written it; a reset leaves it
 )
 
 // Stamp identifies a version of a file. It is zero for a missing one.

@@ -134,10 +134,10 @@ func (t *Tree) Reset(folder string) (changed bool, err error) {
 // dropOriginals ends a reset. Entries stay unless forget is set, because engines list restored files as changed.
 func (t *Tree) dropOriginals(names []string, forget bool) error {
 	for _, name := range names {
-		if e, has := t.ledger.entries[name]; has && !forget {
-			t.ledger.entries[name] = Entry{Path: name, Stamps: e.Stamps}
-		} else {
+		if e, has := t.ledger.entries[name]; !has || forget {
 			delete(t.ledger.entries, name)
+		} else if e.Origin != adopted {
+			t.ledger.entries[name] = Entry{Path: name, Stamps: e.Stamps}
 		}
 	}
 	err := t.ledger.rewrite()
@@ -148,7 +148,7 @@ func (t *Tree) dropOriginals(names []string, forget bool) error {
 		err = cmp.Or(err, os.RemoveAll(t.original(name)))
 	}
 	for _, e := range t.ledger.entries {
-		if e.Origin != same {
+		if e.Origin != same && e.Origin != adopted {
 			return err
 		}
 	}
@@ -166,13 +166,18 @@ func (t *Tree) record(name string, old fs.FileInfo, next Stamp) error {
 		e.Origin = saved
 		err = errors.Join(err, withNode(name, func(n node) error { return n.write(t.original(name)) }))
 	}
-	if _, has := t.ledger.entries[path.Dir(name)]; !has { // engines list it as changed from now on
-		err = errors.Join(err, t.ledger.set(Entry{Path: path.Dir(name), Stamps: [2]Stamp{{Folder: true}}}))
-	}
-	if err != nil {
+	if err = errors.Join(err, t.recordFolder(path.Dir(name))); err != nil {
 		return err
 	}
 	return t.ledger.set(e)
+}
+
+// recordFolder notes the folder of a changed path, because engines list it as changed from now on.
+func (t *Tree) recordFolder(dir string) error {
+	if _, has := t.ledger.entries[dir]; has {
+		return nil
+	}
+	return t.ledger.set(Entry{Path: dir, Stamps: [2]Stamp{{Folder: true}}})
 }
 
 // within reports whether a path is a folder or below it.

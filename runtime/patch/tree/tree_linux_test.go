@@ -237,3 +237,17 @@ func FuzzParsers(f *testing.F) {
 		}
 	})
 }
+
+func TestEqualFilesAreAdopted(t *testing.T) {
+	c, files := newContainer(t, nil), project{"new": "1", "old": "2", "again": "3"}
+	c.write(files, 0)
+	c.must(os.Chmod(c.app+"/new", 0o600))
+	c.must(os.WriteFile(c.state+"/inherited-1", []byte(c.app+"/old"), 0o600))
+	c.apply(files)
+	c.reset()
+	c.expect(files)
+	c.write(project{"again": "data"}, 0)
+	c.apply(nil, "new", "old", "again")
+	c.reset()
+	c.expect(project{"again": "data"})
+}

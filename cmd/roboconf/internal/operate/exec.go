@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
@@ -57,8 +58,11 @@ func ExecCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 				return err
 			}
 			q := execwire.Request{Mode: execwire.Pipes, Path: path, Args: args[1:]}
+			finish, ran := imaging.CollectGenerated(ctx, s, h, d, path), false
+			defer func() { finish(ran) }()
 			err = execute(ctx, s, d.Client, q, func(session *execwire.Session) {
 				keep()
+				ran = true
 				context.AfterFunc(cmd.Context(), func() { _ = session.Send(execwire.Interrupt, nil) }) // it may have ended
 			})
 			if failure, is := errors.AsType[*execwire.Failure](err); is && failure.Code != 0 {

@@ -63,6 +63,8 @@ func parseAssignments(args []string, secret bool) (list []assignment, err error)
 		case secret && (has || k > 0):
 			return nil, i18n.Errorf("--secret takes one name without a value, because the history of the shell would " +
 				"keep it; type it at the prompt, or pipe it in")
+		case !secret && !has && k == 0:
+			return nil, i18n.Errorf("the = is missing: write NAME=VALUE, without blanks around the =")
 		case !secret && !has:
 			return nil, i18n.Errorf("argument %d is not NAME=VALUE; put quotes around a value with blanks", k+1)
 		}

@@ -1,0 +1,146 @@
+package imaging
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/build"
+	"github.com/roboconf/workbench/runtime/build/route"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/patch"
+)
+
+// generated is the way of source files from the container of an instance into its project.
+type generated struct {
+	*lab
+	s                            cli.Streams
+	instance, container, project string
+	route                        *route.Route // nil if there is no way
+}
+
+// CollectGenerated is called before a command runs in an instance. In a lab, finish copies the source files that were
+// written meanwhile into the project.
+func CollectGenerated(
+	ctx context.Context, s cli.Streams, h *reach.Host, d reach.Deployed, instance string,
+) (finish func(ran bool)) {
+	if d.Environment != "" || d.Remote != nil || d.Manager != nil || d.Source == "" || !build.MayHaveImages(d.Source) {
+		return func(bool) {}
+	}
+	b := Build{Host: h, Dir: d.Source, Progress: func(i18n.Text) {}}
+	g := generated{lab: &lab{Build: b, c: d.Client}, s: s, instance: instance}
+	ctx, cancel := context.WithCancel(ctx)
+	began, found := time.Now(), make(chan error, 1)
+	go func() { found <- g.find(ctx) }()
+	return func(ran bool) {
+		defer cancel()
+		defer time.AfterFunc(20*time.Second, cancel).Stop()
+		defer g.Close()
+		err := <-found
+		if !ran {
+			return
+		}
+		if err == nil && g.route != nil {
+			err = g.collect(ctx, began)
+		}
+		if err != nil && !errors.Is(err, errNoContainers) {
+			s.Say("files that the command has written may be only in the container: %s", err)
+		}
+	}
+}
+
+func (g *generated) find(ctx context.Context) error {
+	t, err := template.Read(g.Dir)
+	if !HasImages(t) {
+		return err
+	}
+	q := g.request(t)
+	machines, _, err := g.Machines(ctx)
+	for _, r := range build.Routes(q) {
+		runs := func(i saves.Instance) bool { return i.Path == g.instance && i.Component == r.Component }
+		for _, m := range machines {
+			if r.Flow != nil && slices.ContainsFunc(m.Instances, runs) {
+				g.route, g.container, g.project = r, m.Container, q.Project
+			}
+		}
+	}
+	return err
+}
+
+func (g *generated) collect(ctx context.Context, since time.Time) error {
+	names := map[string]string{} // in the project, by place
+	ignored := sync.OnceValues(func() (func(string) bool, error) { return gitfiles.Ignored(ctx, g.project) })
+	var unknown error
+	files, err := g.engine.WrittenSince(ctx, g.container, since, func(place string) bool {
+		file, is := g.route.SourceOf(place)
+		name, inside := route.Inside(g.project, file)
+		if !is || !inside {
+			return false
+		}
+		ignores, err := ignored()
+		names[place], unknown = name, err
+		return err == nil && !ignores(name)
+	})
+	var saved []patch.File
+	for _, f := range files {
+		switch created, err := createSource(g.project, names[f.Path], f); {
+		case err != nil:
+			g.s.Say("%s was written only in the container: %s; to get it: roboconf exec %s -- cat %q",
+				names[f.Path], err, g.instance, f.Path)
+			continue
+		case created:
+			g.s.Say("copied %s into the project", names[f.Path])
+		}
+		saved = append(saved, f)
+	}
+	if saved != nil { // the agent adopts them; if it cannot, they only go on counting as data
+		if conn, err := g.Open(ctx, g.container); err == nil {
+			_, _ = conn.Apply(ctx, saved)
+			_ = conn.Close()
+		}
+	}
+	return errors.Join(err, unknown)
+}
+
+// createSource creates a file of a project, unless that has an equal one. It replaces nothing and follows no link.
+func createSource(project, name string, f patch.File) (created bool, err error) {
+	root, err := os.OpenRoot(project)
+	if err != nil {
+		return false, err
+	}
+	defer root.Close()
+	for part := name; part != path.Dir(part); part = path.Dir(part) {
+		if info, err := root.Lstat(part); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
+			return false, i18n.Errorf("%s is a link or a special file", part)
+		}
+	}
+	if err := root.MkdirAll(filepath.Dir(name), 0o777); err != nil {
+		return false, err
+	}
+	out, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.Mode|0o600)
+	if errors.Is(err, fs.ErrExist) {
+		if has, err := root.ReadFile(name); err != nil || bytes.Equal(has, f.Content) {
+			return false, err
+		}
+		return false, i18n.Errorf("the project has another version")
+	} else if err != nil {
+		return false, err
+	}
+	_, err = out.Write(f.Content)
+	if err = errors.Join(err, out.Close()); err != nil {
+		return false, errors.Join(err, root.Remove(name))
+	}
+	return true, nil
+}
