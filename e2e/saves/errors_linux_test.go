@@ -46,7 +46,7 @@ func (p project) showErrors(file string) *background {
 			p.must(p.checkPage(fmt.Sprint(status, " ", page)))
 		}
 	}
-	save(http.StatusOK, "mended", `restarted .* in [\d.]+ s`) // it may join the first comparison of the files
+	save(http.StatusOK, "mended", savedLine)
 	save(http.StatusInternalServerError, "debug page", "saved .* 500")
 	save(http.StatusOK, "", savedLine)
 	load := p.visit(http.MethodPost)
