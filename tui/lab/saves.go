@@ -3,6 +3,7 @@ package lab
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/tui/live"
 )
@@ -18,6 +19,9 @@ type Saves interface {
 var _ live.Saver = (*Run)(nil)
 
 func (r *Run) saved(s present.Save) {
+	if !s.Rebuild {
+		r.report(s.Line().MapRaw(sanitize.Plain))
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	const most = 100 // nobody takes them while another application is shown

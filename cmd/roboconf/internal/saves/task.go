@@ -104,6 +104,8 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 				t.hidden = append(t.hidden, p.Path)
 			case isNew && slices.Contains(result.Written, p.Path):
 				t.written = append(t.written, p.Path)
+			case isNew && t.Job && c.Migrate: // roboconf exec may have written it there first
+				arrived = true
 			}
 		}
 		if !arrived {
