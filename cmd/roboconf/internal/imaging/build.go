@@ -72,7 +72,9 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	q := b.request(t)
 	file := deployment.LockPath(root, q.Source, b.Environment)
 	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(file)
-	q.SeesFiles = e.Sees
+	if b.Environment == "" { // an environment refuses such mounts, because what programs write to a copy is lost
+		q.SeesFiles = e.Sees
+	}
 	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
 	if err == nil {
 		err = b.pinPulled(ctx, e, lock)
