@@ -11,7 +11,7 @@ import (
 func TestGeneratedFilesReplaceNothing(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Symlink("shop", filepath.Join(dir, "link")); err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	for _, c := range []struct {
 		name, text       string
