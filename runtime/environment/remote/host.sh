@@ -102,7 +102,13 @@ forget) # APPLICATION: with the last one, everything goes
 		cd "$HOME" && rm -rf "$root"
 		# Only empty folders go: the account may have deployments of its own, secrets, or lines that it trusts.
 		state=${XDG_STATE_HOME:-$HOME/.local/state}/roboconf
-		rmdir "$state/sites" "$state/trusted" "$state" .local/share/roboconf .local/share .local/state .local 2>/dev/null
+		rmdir "$state/sites" 2>/dev/null
+		# Without a deployment, the revisions of removed secrets mean nothing.
+		if [ ! -d "$state/sites" ] && [ -d "$state/application-secrets" ]; then
+			find "$state/application-secrets" -type f -path '*/.revisions-*/*' -exec rm -f {} +
+			find "$state/application-secrets" -depth -type d -exec rmdir {} + 2>/dev/null
+		fi
+		rmdir "$state/trusted" "$state" .local/share/roboconf .local/share .local/state .local 2>/dev/null
 	fi
 	exit 0
 	;;
