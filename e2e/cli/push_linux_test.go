@@ -293,8 +293,8 @@ func (p *staging) keepsSecrets(t *testing.T) {
 	}
 	p.roboconf(t, "db-password", append([]string{"secret", "list"}, at...)...)
 	p.roboconf(t, "", append([]string{"secret", "remove", "db-password"}, at...)...)
-	// The empty store and its key outlast deployments.
-	p.Run(t, p.manager, "cd && rm .local/state/roboconf/secrets.key && rmdir -p .config/roboconf/secrets")
+	// The key of the store outlasts deployments.
+	p.Run(t, p.manager, "cd && rm .local/state/roboconf/application-secrets.key")
 }
 
 // usesItsEngine asks for volumes. The manager's host has no container engine, unlike this one.
