@@ -18,12 +18,12 @@ func TestHealthInTheTerminal(t *testing.T) {
 		Health: func(context.Context) []api.Requirement {
 			return []api.Requirement{
 				{Name: "disk", Problem: i18n.Textf("%d MiB free in %s", 5, "/home"), Fix: "set XDG_STATE_HOME to a writable folder"},
-				{Name: "broker", Found: "the built-in broker works"},
+				{Name: "broker", Found: "the built-in broker can listen; it was not tried from a container"},
 			}
 		},
 	}, &m)
 	d.Keys("ctrl+p")
 	d.Type(">cet hôte")
 	d.Keys("enter")
-	d.See("✗ disque", "5 Mio libres dans /home", "définissez XDG_STATE_HOME", "le broker intégré fonctionne")
+	d.See("✗ disque", "5 Mio libres dans /home", "définissez XDG_STATE_HOME", "le broker intégré peut écouter")
 }
