@@ -43,7 +43,7 @@ func WhyCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Long: "If the application is deployed, explains the current state of the instance. Otherwise, or with --simulate, shows what\n" +
 			"it needs and which instances export it, then simulates the deployment and shows when the instance starts. If it does not start, shows\n" +
 			"the reason and the smallest change that fixes it.\n" +
-			"A deployed machine is explained with the instances on it, and the exit code is 1 if one of them is not started.\n" +
+			"A deployed machine is explained with the instances on it; the exit code is about the machine alone.\n" +
 			"Exit code: 0 it is started, or starts in the simulation, 1 it does not or that is not known, 2 the command could not run.",
 		Example: "  roboconf why samples/lamp /app1/tomcat/guestbook",
 		Args:    cli.RangeArgs(1, 2),
@@ -91,7 +91,7 @@ func (o whyOptions) answer(s cli.Streams, v whyView, write func(cli.Streams, why
 	if err := write(s, v); err != nil {
 		return err
 	}
-	if !v.Started || v.incomplete {
+	if !v.Started {
 		return cli.ErrProblems
 	}
 	return nil
@@ -142,7 +142,7 @@ func (v *whyView) addInstances(ctx context.Context, c *client.Client) error {
 		if err != nil {
 			return err
 		}
-		v.incomplete, v.Reasons = v.incomplete || !e.Started(), append(v.Reasons, e.Reasons...)
+		v.Reasons = append(v.Reasons, e.Reasons...)
 		for _, a := range e.Advice {
 			if !slices.Contains(v.Advice, a) {
 				v.Advice = append(v.Advice, a)
@@ -191,7 +191,6 @@ type whyView struct {
 	Release   api.ReleaseName `json:"release,omitzero"`
 
 	unknown, problem bool // what State says
-	incomplete       bool // it is a started machine with an instance that is not
 }
 
 // needView is an imported prefix with the instances that export it.
