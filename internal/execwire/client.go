@@ -102,10 +102,21 @@ func (s *Session) next() (Kind, []byte, error) {
 func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	defer s.Close()
 	unanswered := make(chan struct{}, Window)
-	go s.sendInput(in, unanswered)
+	half, isConnection := out.(interface{ CloseWrite() error })
+	broken := make(chan error, 1)
+	go func() {
+		if err := s.sendInput(in, unanswered); err != nil && !isConnection {
+			broken <- err
+			s.Close() // the program must not take half of its input for the whole
+			return
+		}
+		_ = s.Send(InputEnd, nil) // the loop below reports a lost connection
+	}()
 	for {
 		kind, payload, err := s.next()
 		switch {
+		case len(broken) > 0:
+			err = <-broken
 		case err != nil:
 		case kind == Exit:
 			return int(payload[0]), nil
@@ -115,10 +126,8 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 			_, err = errOut.Write(payload)
 		case kind == Consumed && len(unanswered) > 0:
 			<-unanswered
-		case kind == OutputEnd:
-			if half, is := out.(interface{ CloseWrite() error }); is {
-				err = half.CloseWrite()
-			}
+		case kind == OutputEnd && isConnection:
+			err = half.CloseWrite()
 		}
 		if err != nil {
 			return 0, err
@@ -126,17 +135,21 @@ func (s *Session) Run(in io.Reader, out, errOut io.Writer) (int, error) {
 	}
 }
 
-func (s *Session) sendInput(in io.Reader, unanswered chan<- struct{}) {
-	for buffer := make([]byte, maxPayload); ; {
+// sendInput returns an error if the input breaks off. One that was never readable, as under nohup(1), counts as empty.
+func (s *Session) sendInput(in io.Reader, unanswered chan<- struct{}) error {
+	for buffer, begun := make([]byte, maxPayload), false; ; {
 		select {
 		case unanswered <- struct{}{}:
 		case <-s.closed:
-			return
+			return context.Canceled
 		}
 		n, err := in.Read(buffer)
-		if s.Send(Input, buffer[:n]) != nil || err != nil {
-			_ = s.Send(InputEnd, nil) // Run reports a lost connection
-			return
+		begun = begun || n > 0
+		switch lost := s.Send(Input, buffer[:n]) != nil; {
+		case lost, err == io.EOF, err != nil && !begun:
+			return nil
+		case err != nil:
+			return err
 		}
 	}
 }

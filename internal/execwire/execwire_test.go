@@ -2,9 +2,11 @@ package execwire
 
 import (
 	"context"
+	"errors"
 	"io"
 	"strings"
 	"testing"
+	"testing/iotest"
 )
 
 // replay runs a session whose helper prints a text.
@@ -30,6 +32,29 @@ func TestOnlyAWholeSessionHasAnExitCode(t *testing.T) {
 	for n := range len(version1) {
 		if _, _, err := replay(t.Context(), version1[:n]); err == nil {
 			t.Errorf("%q is a success", version1[:n])
+		}
+	}
+}
+
+func TestHalfAnInputIsNoSuccess(t *testing.T) {
+	helper := func(_ context.Context, _ []string, in io.Reader, out, _ io.Writer) error {
+		_, err := io.WriteString(out, Greeting+"R\x00\x00")
+		for kind := Input; err == nil && kind != InputEnd; {
+			kind, _, err = ReadFrame(in)
+		}
+		if err == nil {
+			_, err = io.WriteString(out, "X\x00\x01\x00")
+		}
+		return err
+	}
+	for read, want := range map[string]error{"DELETE FROM notes": iotest.ErrTimeout, "": nil} {
+		s, err := Open(t.Context(), helper, Request{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		in := io.MultiReader(strings.NewReader(read), iotest.ErrReader(iotest.ErrTimeout))
+		if _, err := s.Run(in, io.Discard, io.Discard); !errors.Is(err, want) {
+			t.Errorf("after %q: %v", read, err)
 		}
 	}
 }
