@@ -47,8 +47,9 @@ var said = []struct {
 	{"address pools have been fully subnetted", target.Quota, false, noNetwork}, // since Docker 27
 }
 
-// portTaken matches the port in an engine's error about a port that is in use. The second form is that of moby since
-// version 28 (libnetwork, bindTCPOrUDP), in which the address of the container may follow.
+// portTaken matches the port in an engine's error about a port that is in use. The second form is that of bindTCPOrUDP
+// in moby's daemon/libnetwork/portallocator/osallocator_linux.go. Logs of other versions have "for" before the address,
+// and the address of the container after it.
 var portTaken = regexp.MustCompile(`(?i):(\d+)(?: failed: port is already allocated|: bind: address already in use)|` +
 	`bind host port (?:for )?(?:[\d.]+|\[[^]]*\]):(\d+)\S* address already in use`)
 

@@ -1,37 +1,77 @@
 package service
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
 )
 
-const mysqlClient = `env MYSQL_PWD="${MARIADB_PASSWORD:-${MYSQL_PASSWORD:-` +
-	`${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}}}" "$(command -v mariadb || echo mysql)" ` +
-	`--user="${MARIADB_USER:-${MYSQL_USER:-root}}" ${MARIADB_DATABASE:-$MYSQL_DATABASE}`
-
-// clients has the official images of databases: the command, a variable that the image sets, and the client.
-var clients = []struct{ server, variable, line string }{
-	{"postgres", "PG_MAJOR", `psql -U "${POSTGRES_USER:-postgres}" ${POSTGRES_DB:+"$POSTGRES_DB"}`},
-	{"mysqld", "MYSQL_MAJOR", mysqlClient},
-	{"mariadbd", "MARIADB_VERSION", mysqlClient},
-	{"redis-server", "REDIS_VERSION", "redis-cli"},
-	{"mongod", "MONGO_MAJOR", `"$(command -v mongosh || echo mongo)" ${MONGO_INITDB_ROOT_USERNAME:+` +
-		`-u "$MONGO_INITDB_ROOT_USERNAME" -p "$MONGO_INITDB_ROOT_PASSWORD" --authenticationDatabase admin} ` +
-		`$MONGO_INITDB_DATABASE`},
+// clients has the servers of the official images of databases, each with the line of a shell that opens its client.
+// They follow docker-entrypoint.sh in docker-library/postgres, docker-library/mysql, docker-library/mongo,
+// MariaDB/mariadb-docker and redis/docker-library-redis.
+var clients = []struct {
+	server string
+	line   func(env []string) string
+}{
+	{"postgres", postgresClient},
+	{"mysqld", mysqlClient},
+	{"mariadbd", mysqlClient},
+	{"redis-server", func([]string) string { return "redis-cli" }},
+	{"mongod", mongoClient},
 }
 
 // clientOf returns the default of exec.client for the program of an image; "" if it is none of the clients. Their entry
-// points take a command that begins with an option for the arguments of the server.
-func clientOf(args, env []string) string {
+// points run the server from PATH if the command begins with an option, and that of Redis also for a file *.conf.
+func clientOf(args, env []string, inPath func(name string) bool) string {
 	if len(args) < 2 || path.Base(args[0]) != "docker-entrypoint.sh" {
 		return ""
 	}
+	implied := strings.HasPrefix(args[1], "-") || path.Ext(args[1]) == ".conf"
 	for _, c := range clients {
-		marks := func(v string) bool { return strings.HasPrefix(v, c.variable+"=") }
-		if args[1] == c.server || strings.HasPrefix(args[1], "-") && slices.ContainsFunc(env, marks) {
-			return c.line
+		if path.Base(args[1]) == c.server || implied && inPath(c.server) {
+			return c.line(env)
 		}
+	}
+	return ""
+}
+
+func postgresClient(env []string) string {
+	user := cmp.Or(expansion(env, "POSTGRES_USER"), "postgres")
+	return "psql -U " + user + " " + cmp.Or(expansion(env, "POSTGRES_DB"), user)
+}
+
+func mysqlClient(env []string) string {
+	value := func(name string) string {
+		return cmp.Or(expansion(env, "MARIADB_"+name), expansion(env, "MYSQL_"+name))
+	}
+	user, password := value("USER"), value("PASSWORD")
+	if user == "" || password == "" { // docker_setup_db creates the account only with both
+		user, password = "root", value("ROOT_PASSWORD")
+	}
+	return "MYSQL_PWD=" + password + ` "$(command -v mariadb || echo mysql)" --user=` + user + " " + value("DATABASE")
+}
+
+func mongoClient(env []string) string {
+	line := `"$(command -v mongosh || echo mongo)" `
+	user, password := expansion(env, "MONGO_INITDB_ROOT_USERNAME"), expansion(env, "MONGO_INITDB_ROOT_PASSWORD")
+	if user != "" {
+		line += "--username=" + user + " --password=" + password + " --authenticationDatabase=admin "
+	}
+	return line + "$MONGO_INITDB_DATABASE"
+}
+
+// expansion returns the word of a shell that expands to a variable; "" if that is empty. As for file_env of the entry
+// points, NAME_FILE may name a file with the value.
+func expansion(env []string, name string) string {
+	has := func(prefix string) bool {
+		return slices.ContainsFunc(env, func(v string) bool { return v != prefix && strings.HasPrefix(v, prefix) })
+	}
+	switch {
+	case has(name + "="):
+		return `"$` + name + `"`
+	case has(name + "_FILE="):
+		return `"$(cat "$` + name + `_FILE")"`
 	}
 	return ""
 }

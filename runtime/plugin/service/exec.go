@@ -57,7 +57,8 @@ func (s *Supervisor) ExecContext(c *plugin.Call) (ExecContext, error) {
 // complete adds the account and the port of an image. It creates what is missing before the first start.
 func (i *image) complete(in *ExecContext) error {
 	in.Account = &program.Account{UID: i.direct.UID, GID: i.direct.GID, Groups: i.direct.Groups}
-	in.Client = cmp.Or(in.Client, clientOf(i.Args, in.Env))
+	inPath := func(name string) bool { _, err := program.LookPath(name, in.Dir, in.Env); return err == nil }
+	in.Client = cmp.Or(in.Client, clientOf(i.Args, in.Env, inPath))
 	switch {
 	case in.Port != 0:
 	case i.Web != nil:
