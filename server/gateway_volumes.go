@@ -116,10 +116,11 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 	if err != nil {
 		return err
 	}
-	ownLeft := false
+	ownLeft, ownNamed := false, false
 	for _, one := range all {
 		named := slices.Contains(q.Names, one.Name)
-		if ownLeft = ownLeft || one.Own && !named; named && one.Foreign && !q.Foreign {
+		ownLeft, ownNamed = ownLeft || one.Own && !named, ownNamed || one.Own && named
+		if named && one.Foreign && !q.Foreign {
 			return api.ErrRefused.Errorf("the volume %s belongs to the user %s (%s)", one.Name, one.User, one.Source)
 		}
 	}
@@ -129,7 +130,7 @@ func (g *Gateway) removeVolumes(ctx context.Context, q api.VolumeRemovalRequest,
 		}
 		_ = send(name) // a client that has ended cancels ctx
 	}
-	if ownLeft || f.Source == "" || f.Environment != "" { // hosts of an environment may have more data
+	if ownLeft || !ownNamed || f.Source == "" || f.Environment != "" { // hosts of an environment may have more data
 		return nil
 	}
 	return g.removePasswords(ctx)
