@@ -416,10 +416,14 @@ func (h *Handler) start(ctx context.Context, e *Engine, there inspected, with se
 		return err
 	}
 	h.forgetPredecessor(there.key)
-	if restored {
-		return e.RemoveVolume(ctx, writtenVolume.volume(there.key))
+	var err error
+	if k := there.key; h.owner(k.App).Environment != "" {
+		err = h.ports.MarkOpened(k.Domain, k.App, k.Scope)
 	}
-	return nil
+	if restored {
+		err = errors.Join(err, e.RemoveVolume(ctx, writtenVolume.volume(there.key)))
+	}
+	return err
 }
 
 // Observe implements target.Handler (TG-110). If the engine does not answer, the machine is Unknown with an error,

@@ -49,6 +49,31 @@ func (h *Handler) hostPorts(ctx context.Context, e *Engine, k target.Key) (hostp
 	return host, err
 }
 
+// TakenPort says which port keeps a stopped machine from starting; "" if none does. An engine cannot change the ports
+// of a container.
+func (h *Handler) TakenPort(ctx context.Context, s target.Spec) (i18n.Text, error) {
+	with, _ := h.read(s.Properties) // Check reports errors
+	if len(with.ports) == 0 {
+		return "", nil
+	}
+	e, err := h.engine(ctx, with.endpoint)
+	if err != nil {
+		return "", err
+	}
+	host, err := h.hostPorts(ctx, e, s.Key)
+	other := host.Blocker(s.Key.Scope)
+	if err != nil || other == nil {
+		return "", err
+	}
+	// The machine itself may have opened the port since the list. An inspection waits for the end of a start, because
+	// both lock the container (moby, daemon/start.go and inspect.go).
+	there, err := e.machine(ctx, s.Key)
+	if err != nil || there.State.Status != container.StateExited {
+		return "", ignoreAbsent(err)
+	}
+	return i18n.Textf("its port %d is in use by %s", other.Host, other.Name), nil
+}
+
 // holdersOf returns the ports of a container, as the application of a key sees them.
 func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Holder) {
 	one := hostport.Holder{Stopped: phases[c.State] != target.Running}
@@ -98,7 +123,15 @@ func (h *Handler) assignPorts(ctx context.Context, e *Engine, k target.Key, port
 		if r.Host == 0 {
 			continue
 		}
-		port := h.ports.Kept(k.Domain, k.App).Of(r)
+		kept := h.ports.Kept(k.Domain, k.App)
+		port := kept.Of(r)
+		if slices.Contains(refused, port) && kept.Opened(r) { // only a plan may move it
+			return &target.Error{
+				Op: i18n.Key("create the machine"), Target: Name, Scope: k.Scope, Class: target.Conflict,
+				Err: i18n.Errorf("port %s of this host is in use", strconv.Itoa(int(port))),
+				Fix: "stop the program that uses it, or push with --free-ports, which changes the address",
+			}
+		}
 		if port == 0 && r.IsFixed() {
 			continue
 		}

@@ -1,12 +1,15 @@
 package docker
 
 import (
+	"encoding/json"
 	"errors"
+	"fmt"
 	"maps"
 	"testing"
 
 	"github.com/moby/moby/api/types/container"
 
+	"github.com/roboconf/workbench/docker/hostport"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -49,6 +52,51 @@ func TestVolumesThatPlansName(t *testing.T) {
 	} {
 		if other.mayHaveBecome(me) != want {
 			t.Errorf("%+v: want %t", other, want)
+		}
+	}
+}
+
+func TestOpenedPortMovesOnlyInPlans(t *testing.T) {
+	e := pretendEngine(t, map[string]string{"/containers/json": "[]"})
+	e.host = "ssh://example.org" // so that no port of this host is probed
+	store, k := hostport.Store{Dir: t.TempDir()}, target.Key{Domain: "d", App: "shop", Scope: "/web"}
+	h := NewHandler(Discovery{}, nil).WithPorts(store)
+	p, _ := publish("8000-8099:80")
+	r := hostport.Request{Path: k.Scope, PublishedPort: p.declared}
+	plan := func(port uint16) error { return store.Keep("d", "shop", []hostport.Choice{{Request: r, Port: port}}) }
+	refuse := func(port uint16) error { return h.assignPorts(t.Context(), e, k, []published{p}, []uint16{port}) }
+	err := errors.Join(plan(8000), refuse(8000))
+	if got := store.Kept("d", "shop").Of(r); err != nil || got != 8001 {
+		t.Fatalf("a port that was never open: %d, %v", got, err)
+	}
+	if err := errors.Join(store.MarkOpened("d", "shop", k.Scope), plan(8001)); err != nil {
+		t.Fatal(err)
+	}
+	if err := refuse(8001); err == nil || store.Kept("d", "shop").Of(r) != 8001 {
+		t.Errorf("an opened port has moved: %v", err)
+	}
+	if err := errors.Join(plan(8002), refuse(8002)); err != nil {
+		t.Errorf("after a plan has moved it: %v", err)
+	}
+}
+
+func TestPortIsTakenOnlyFromExitedMachine(t *testing.T) {
+	s := target.Spec{Key: target.Key{Domain: "d", App: "shop", Scope: "/web", Gen: 1}}
+	s.Properties = map[string]string{keyPorts: "8000-8099:80"}
+	all := s.Key.Labels()
+	all[labelPorts] = "127.0.0.1:8000:80/tcp "
+	labels, _ := json.Marshal(all)
+	for state, want := range map[string]string{"exited": "its port 8000 is in use by the container x", "running": ""} {
+		h := NewHandler(Discovery{}, nil)
+		with, _ := h.read(s.Properties)
+		h.engines[with.endpoint] = pretendEngine(t, map[string]string{
+			"/containers/json": fmt.Sprintf(`[{"State":"exited","Labels":%s},`+
+				`{"State":"running","Names":["/x"],"Ports":[{"PublicPort":8000,"Type":"tcp"}]}]`, labels),
+			s.Key.Name(nameLimit) + "/json": fmt.Sprintf(`{"State":{"Status":%q},"Config":{"Labels":%s}}`,
+				state, labels),
+		})
+		if got, err := h.TakenPort(t.Context(), s); err != nil || got.String() != want {
+			t.Errorf("%s: %q, %v", state, got.String(), err)
 		}
 	}
 }

@@ -160,6 +160,18 @@ func (h Host) holder(r Request, port uint16) *Holder {
 	return nil
 }
 
+// Blocker returns what has taken a port of the stopped machine at a path; nil if nothing has.
+func (h Host) Blocker(path string) *Holder {
+	for _, own := range h.Holders {
+		if own.Path == path && own.Stopped {
+			if other := h.holder(Request{path, own.PublishedPort}, own.Host); other != nil {
+				return other
+			}
+		}
+	}
+	return nil
+}
+
 // free returns a free port of a range; 0 if there is none.
 func (h Host) free(r Request, first, last uint16) (reserved uint16) {
 	for port := first; port >= first && port <= last; port++ {

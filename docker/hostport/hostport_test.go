@@ -142,3 +142,19 @@ func TestPinnedPortMovesOnlyOnRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestStoppedMachineLosesItsPort(t *testing.T) {
+	for other, blocks := range map[string]bool{"lab 8001:80": true, "stopped 8001:80": false, "lab 8002:80": false} {
+		own := holder("stopped 8001:80")
+		own.Path = "/a"
+		h := Host{Holders: []Holder{own, holder(other)}, Kept: kept(usual, 8001)}
+		h.Listens = func(model.PublishedPort) bool { return false }
+		if got := h.Blocker("/a"); (got != nil) != blocks {
+			t.Errorf("beside %s: %v", other, got)
+		}
+		h.Holders[0].Leaves = true
+		if c := h.Choose([]Request{request(usual)}, func(Holder) bool { return false })[0]; blocks && c.Port != 8000 {
+			t.Errorf("its successor gets %d", c.Port)
+		}
+	}
+}

@@ -21,10 +21,16 @@ type Assignment struct {
 	Machine  uint16 `json:"machine"`
 	Protocol string `json:"protocol"`
 	Port     uint16 `json:"port"`
+	Opened   bool   `json:"opened,omitempty"` // a machine of an environment has run with it, so users know it
+}
+
+func (a Assignment) isFor(r Request) bool {
+	a.Opened = false
+	return a == r.assignment(a.Port)
 }
 
 func (r Request) assignment(port uint16) Assignment {
-	return Assignment{r.Path, r.Host, r.HostLast, r.Machine, r.Protocol, port}
+	return Assignment{r.Path, r.Host, r.HostLast, r.Machine, r.Protocol, port, false}
 }
 
 // Assignments are those of an application. A fixed port has one only if it was replaced.
@@ -33,18 +39,26 @@ type Assignments []Assignment
 // Of returns the port of a request; 0 if it has none.
 func (list Assignments) Of(r Request) uint16 {
 	for _, a := range list {
-		if a == r.assignment(a.Port) {
+		if a.isFor(r) {
 			return a.Port
 		}
 	}
 	return 0
 }
 
+// Opened reports whether the port of a request was marked by Store.MarkOpened.
+func (list Assignments) Opened(r Request) bool {
+	return slices.ContainsFunc(list, func(a Assignment) bool { return a.Opened && a.isFor(r) })
+}
+
 // with returns the list after some choices. Those of other requests stay, because a rollback makes them again.
 func (list Assignments) with(choices []Choice) Assignments {
 	list = slices.Clone(list)
 	for _, c := range choices {
-		list = slices.DeleteFunc(list, func(a Assignment) bool { return a == c.assignment(a.Port) })
+		if list.Of(c.Request) == c.Port {
+			continue
+		}
+		list = slices.DeleteFunc(list, func(a Assignment) bool { return a.isFor(c.Request) })
 		if c.Port != 0 && (!c.IsFixed() || c.Port != c.Host) {
 			list = append(list, c.assignment(c.Port))
 		}
@@ -98,6 +112,17 @@ func (s Store) Reserved() (ports []uint16) {
 // Keep stores choices for an application.
 func (s Store) Keep(domain, app string, choices []Choice) error {
 	return s.change(domain, app, func(list Assignments) Assignments { return list.with(choices) })
+}
+
+// MarkOpened stores that the machine at a path has run with its ports.
+func (s Store) MarkOpened(domain, app, path string) error {
+	return s.change(domain, app, func(list Assignments) Assignments {
+		list = slices.Clone(list)
+		for i, a := range list {
+			list[i].Opened = a.Opened || a.Path == path
+		}
+		return list
+	})
 }
 
 // Forget removes the assignments of an application.

@@ -21,7 +21,7 @@ import (
 )
 
 // replacements returns the machines that were created with another image, other ports or other options than the files
-// have, by path.
+// have, and those that have lost a port, by path.
 func (f *Record) replacements(
 	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, revisions plan.Revisions,
 ) (map[string]plan.Replacement, error) {
@@ -53,11 +53,9 @@ func (f *Record) replacements(
 		reason = cmp.Or(reason, plan.ChangedSecrets(manager.RevisionsIn(requested), secrets))
 		if replacer, is := where.(platform.Replacer); is && reason == "" {
 			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)}
-			other, err := replacer.HasOtherImage(ctx, spec)
-			if err != nil {
-				return nil, i18n.Errorf("compare the image of %s: %w", st.Path, err)
-			} else if other {
-				reason = platform.ImageChanged
+			var err error
+			if reason, err = engineReason(ctx, replacer, spec, st); err != nil {
+				return nil, err
 			}
 		}
 		if reason != "" {
@@ -70,6 +68,23 @@ func (f *Record) replacements(
 		}
 	}
 	return all, nil
+}
+
+// engineReason says why a machine is replaced although its properties are the wanted ones; "" if it stays.
+func engineReason(ctx context.Context, r platform.Replacer, spec target.Spec, st manager.Status) (i18n.Text, error) {
+	switch other, err := r.HasOtherImage(ctx, spec); {
+	case err != nil:
+		return "", i18n.Errorf("compare the image of %s: %w", st.Path, err)
+	case other:
+		return platform.ImageChanged, nil
+	case !st.Unknown && st.State != lifecycle.Problem:
+		return "", nil
+	}
+	reason, err := r.TakenPort(ctx, spec)
+	if err != nil {
+		return "", i18n.Errorf("look for free ports: %w", err)
+	}
+	return reason, nil
 }
 
 // replacementNotes says what the replaced machines lose. A machine with an image keeps what Compose would keep.

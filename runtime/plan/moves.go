@@ -115,7 +115,8 @@ func (w *writer) changeModel() {
 			w.steps[k].Gate = true
 		}
 		for _, s := range w.have.Statuses {
-			if w.want.Resume && s.Machine && s.State == lifecycle.Problem && !s.SetupFailed && !w.goes(s.Path) {
+			silent := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
+			if w.want.Resume && silent && !w.goes(s.Path) && !w.replaces(s.Path) {
 				w.step(Step{Kind: Start, Path: s.Path, Reason: Unstarted(s), Op: manager.StartAlone{Path: s.Path}})
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
@@ -49,6 +50,16 @@ func TestMachinesAreReplacedInTurn(t *testing.T) {
 	if s.generation("/front") != front || s.generation("/web2") == web {
 		t.Errorf("other machines than those of the workers are new:\n%s", s.States())
 	}
+}
+
+func TestSilentMachineIsReplacedWithoutItsAgent(t *testing.T) {
+	s, next := newSite(t, release("a", 80, 2)), release("a", 80, 2)
+	s.Kill("/web1")
+	s.Advance(5 * time.Minute)
+	next.Resume = true
+	s.push(replacing(next, false, "/web1"))
+	s.expect(manager.RolloutDone, "aa")
+	s.expectUpToDate(next)
 }
 
 func TestReplacedMachineGetsItsNewData(t *testing.T) {

@@ -26,6 +26,8 @@ type Replacer interface {
 	KeepData(k target.Key) error
 	// HasOtherImage reports whether the image that some properties name is not that of their machine any more.
 	HasOtherImage(ctx context.Context, s target.Spec) (bool, error)
+	// TakenPort says which port of the host keeps a stopped machine from starting; "" if none does.
+	TakenPort(ctx context.Context, s target.Spec) (i18n.Text, error)
 	// WrittenFiles returns the data that the program of an image has written into its own folder, outside of volumes.
 	// moved reports whether the next machine gets them.
 	WrittenFiles(ctx context.Context, s target.Spec) (files []string, moved bool, err error)

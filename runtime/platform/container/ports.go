@@ -5,8 +5,10 @@ import (
 
 	"github.com/roboconf/workbench/docker/hostport"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/target"
 )
 
 // PlanPorts implements platform.PortPlanner.
@@ -29,9 +31,14 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 	}
 	plan.Held = map[string][]uint16{}
 	for i, h := range host.Holders {
-		if h.Path != "" {
-			host.Holders[i].Leaves, plan.Held[h.Path] = !q.Stays(h.Path), append(plan.Held[h.Path], h.Host)
+		if h.Path == "" {
+			continue
 		}
+		open := plan.Held[h.Path]
+		if !h.Stopped {
+			open = append(open, h.Host)
+		}
+		host.Holders[i].Leaves, plan.Held[h.Path] = !q.Stays(h.Path), open
 	}
 	host.Pinned = q.Pinned
 	choices := host.Choose(requests, func(h hostport.Holder) bool { return q.Free || q.Promoted && h.Sibling })
@@ -44,6 +51,11 @@ func (p *Provider) PlanPorts(ctx context.Context, q platform.PortQuery) (plan pl
 	}
 	plan.Keep = func() error { return portStore(p.deployment).Keep(p.deployment.Domain, q.App, choices) }
 	return plan, nil
+}
+
+// TakenPort implements platform.Replacer.
+func (p *Provider) TakenPort(ctx context.Context, s target.Spec) (i18n.Text, error) {
+	return p.machines.TakenPort(ctx, s)
 }
 
 // ForgetPorts implements platform.PortPlanner.
