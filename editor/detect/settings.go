@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/packages"
 )
 
@@ -60,12 +61,7 @@ func (p *Project) provideDotenv(d *Description) {
 	last.Steps = append(last.Steps, Comment("The program demands this file. It gets its variables when it starts."), Run("touch .env"))
 }
 
-var (
-	assignment = regexp.MustCompile(`(?m)^\s*(export\s+)?\w+\s*=`)
-	// publicAssignment matches the variables that bundlers write into pages ("Environment variables" in the manuals of
-	// Vite, Create React App, Next.js, Vue CLI, Gatsby, SvelteKit and Astro).
-	publicAssignment = regexp.MustCompile(`(?m)^\s*(?:export\s+)?((VITE|REACT_APP|NEXT_PUBLIC|VUE_APP|GATSBY|PUBLIC)_\w+)\s*=`)
-)
+var assignment = regexp.MustCompile(`(?m)^\s*(export\s+)?\w+\s*=`)
 
 // findPublicVariables keeps a .env for the build if it only has variables for pages.
 func (p *Project) findPublicVariables(d *Description) {
@@ -73,7 +69,7 @@ func (p *Project) findPublicVariables(d *Description) {
 		return
 	}
 	text := p.Text(".env")
-	public := publicAssignment.FindAllStringSubmatch(text, -1)
+	public := image.PublicAssignment.FindAllStringSubmatch(text, -1)
 	if len(public) == 0 {
 		return
 	}

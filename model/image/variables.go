@@ -42,3 +42,8 @@ func (s *Spec) Interpolates(name string) bool {
 	}
 	return slices.Contains(s.List(KeyEnvPass), name) || slices.Contains(s.List(KeyBuildPass), name)
 }
+
+// PublicAssignment matches the variables that bundlers write into pages ("Environment variables" in the manuals of
+// Vite, Create React App, Next.js, Vue CLI, Gatsby, SvelteKit and Astro).
+var PublicAssignment = regexp.MustCompile(
+	`(?m)^\s*(?:export\s+)?((VITE|REACT_APP|NEXT_PUBLIC|VUE_APP|GATSBY|PUBLIC)_\w+)\s*=`)

@@ -17,11 +17,16 @@ import (
 // labFiles returns the files of variables that only the lab reads, of all components, so that their builds stay equal.
 func (p *project) labFiles() (files []string) {
 	for _, spec := range p.Template.Images {
-		for _, name := range image.LabFiles(spec.Values[image.KeyEnvFiles]) {
-			files = append(files, p.absolute(strings.ReplaceAll(name, "$$", "$")))
-		}
+		files = append(files, p.labFilesOf(spec)...)
 	}
 	return slices.Compact(slices.Sorted(slices.Values(files)))
+}
+
+func (p *project) labFilesOf(spec *image.Spec) (files []string) {
+	for _, name := range image.LabFiles(spec.Values[image.KeyEnvFiles]) {
+		files = append(files, p.absolute(strings.ReplaceAll(name, "$$", "$")))
+	}
+	return files
 }
 
 // labDigest identifies the variables of a component that reads such a file, so that a plan can say that they changed.

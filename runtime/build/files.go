@@ -170,9 +170,14 @@ func (p *project) noteHiddenSource(ctx context.Context) {
 
 // ignoredByGit returns the ignored files and folders below a folder; nil without git.
 func ignoredByGit(ctx context.Context, dir string) []string {
+	return listedByGit(ctx, dir, "--others", "--ignored", "--exclude-standard", "--directory")
+}
+
+// listedByGit returns what git ls-files prints in a folder; nothing without git.
+func listedByGit(ctx context.Context, dir string, args ...string) []string {
 	// core.fsmonitor may name a program (git-config(1)).
-	out, _ := exec.CommandContext(ctx, "git", "-C", dir, "-c", "core.fsmonitor=false",
-		"ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory").Output()
+	args = append([]string{"-C", dir, "-c", "core.fsmonitor=false", "ls-files", "-z"}, args...)
+	out, _ := exec.CommandContext(ctx, "git", args...).Output()
 	return strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })
 }
 

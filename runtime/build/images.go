@@ -59,6 +59,8 @@ func (c *component) readImage() (needs []need) {
 	}
 	if c.options.git {
 		c.build.Hidden = slices.Concat(c.build.Hidden, c.labFiles())
+	} else {
+		c.hidePrivateFiles()
 	}
 	for _, name := range c.list(image.KeyBuildPass) {
 		if value, set := c.lookup(name); set {

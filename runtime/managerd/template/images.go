@@ -39,6 +39,7 @@ type EnvFile struct {
 	ReadAt     string   `json:"readAt,omitempty"`     // the line of a recipe by which the environment reads it
 	CopiedBy   string   `json:"copiedBy,omitempty"`   // a component whose Dockerfile copies it
 	IgnoreFile string   `json:"ignoreFile,omitempty"` // the file that would prevent that
+	HiddenFrom string   `json:"hiddenFrom,omitempty"` // a component whose Dockerfile would copy it, but does not get it
 }
 
 // Locked describes the machine of one component.
