@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/api"
@@ -95,6 +96,10 @@ func (f *Record) completed(t *template.Template, dir string) (*template.Template
 // reviewImages adds to a plan what its platform cannot do with the images and the keys of containers.
 func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 	t := c.from
+	for _, name := range t.UnusedVariables {
+		c.Notes = append(c.Notes, planline.Warningf("%s: no process gets env.%s, because no component is built or has "+
+			"a source folder; write env.@COMPONENT.%s", config.VariablesFile(f.Environment), name, name))
+	}
 	if f.Recipes != Run {
 		return
 	}
@@ -145,6 +150,10 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 		if file.ReadAt != "" {
 			notes = append(notes, planline.Warningf("%s gets the values of your %s; to keep them in the lab, "+
 				"begin its item with lab: at %s", environment, name, file.ReadAt))
+		}
+		if file.HiddenFrom != "" {
+			notes = append(notes, planline.Notef("%s stays out of the image of %s; if that needs the file, "+
+				"name it in a COPY of the Dockerfile", name, file.HiddenFrom))
 		}
 		if file.CopiedBy != "" {
 			notes = append(notes, planline.Warningf("the Dockerfile of %s copies %s with its secrets into the image; "+

@@ -131,6 +131,9 @@ func newKeyTrial(t *testing.T, table keyTable) keyTrial {
 			"instance of Cache { name: cache; for: Server; } }\n",
 		"extra.yaml": "#cloud-config\n", "data/Dockerfile": "FROM a\n", "other/Dockerfile": "FROM b\n",
 	}))
+	if table.file == prodFile { // env.NAME is for the components of the user's program
+		d.Write(fixture.Files{serverRecipe: "run = serve\nsource = data\n"})
+	}
 	d.Options.Environment, d.Options.Machines = "prod", platformtest.Kind
 	for _, e := range properties.Parse(table.base).Entries {
 		d.lines[e.Key] = e.Value
@@ -246,6 +249,21 @@ func TestNoSettingIsIgnored(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestThePlanNamesAVariableThatNoProcessGets(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		d := fixture.New(t, fixture.App(t, "shop", nil))
+		d.Up()
+		for key, want := range map[string]bool{"env.MODE": true, "env.@Server.MODE": false} {
+			d.Write(fixture.Files{".roboconf/lab.properties": key + " = a\n"})
+			c, err := d.Plan(t.Context())
+			d.Must(err)
+			if text := strings.Join(planline.Strings(c.Lines()), "\n"); strings.Contains(text, "no process gets") != want {
+				t.Errorf("the plan for %s is %q", key, text)
+			}
+		}
+	})
 }
 
 func TestLimitEndsWithItsLine(t *testing.T) {

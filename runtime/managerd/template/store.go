@@ -56,6 +56,8 @@ type Template struct {
 	Findings []diag.Problem
 	// Notes say, for plans, where App differs from the files because of an environment.
 	Notes []string
+	// UnusedVariables are the names that WithVariables had for the program and gave to no component, sorted.
+	UnusedVariables []string
 	// Damaged is why the template cannot be used (MG-53). It is nil for a valid one; otherwise App is nil.
 	Damaged error
 }

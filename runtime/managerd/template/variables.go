@@ -82,7 +82,7 @@ func (t *Template) WithVariables(all config.Variables) *Template {
 	if len(all) == 0 {
 		return t
 	}
-	return t.withEnv(func(component string) map[string]string {
+	with := t.withEnv(func(component string) map[string]string {
 		values, spec := map[string]string{}, t.Images[component]
 		for name, s := range t.SettingsOf(component, all) {
 			if s.Passed {
@@ -94,6 +94,26 @@ func (t *Template) WithVariables(all config.Variables) *Template {
 		}
 		return values
 	})
+	var unused []string
+	for v := range all { // any order: they are sorted below
+		if v.Component == "" && t.UsersOf(v) == nil {
+			unused = append(unused, v.Name)
+		}
+	}
+	slices.Sort(unused)
+	with.UnusedVariables = unused
+	return with
+}
+
+// UsersOf returns the components for which a variable counts.
+func (t *Template) UsersOf(v config.Variable) (components []string) {
+	for _, c := range t.App.Graph.Components() {
+		s, has := t.SettingsOf(c.Name, config.Variables{v: ""})[v.Name]
+		if s.Passed || has && t.Images[c.Name] != nil && t.Images[c.Name].Interpolates(v.Name) {
+			components = append(components, c.Name)
+		}
+	}
+	return components
 }
 
 // withEnvFiles returns a template whose Sources also have the variables of their files.

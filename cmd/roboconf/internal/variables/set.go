@@ -137,16 +137,7 @@ func (sc *scope) interpolated(name string) bool {
 }
 
 // users returns the components for which a variable of the scope counts.
-func (sc *scope) users(name string) (components []string) {
-	t := sc.template
-	for _, c := range t.App.Graph.Components() {
-		s, has := t.SettingsOf(c.Name, config.Variables{sc.variable(name): ""})[name]
-		if s.Passed || has && t.Images[c.Name] != nil && t.Images[c.Name].Interpolates(name) {
-			components = append(components, c.Name)
-		}
-	}
-	return components
-}
+func (sc *scope) users(name string) []string { return sc.template.UsersOf(sc.variable(name)) }
 
 // check refuses variables that no process can or would get.
 func (sc *scope) check(list []assignment) error {
