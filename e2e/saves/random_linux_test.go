@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/testing/seed"
-	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
 const savedLine = `saved .+: .* in [\d.]+ s`
@@ -39,7 +38,7 @@ func (p project) saveAtRandom(watcher *background, count int) {
 			d.random.Shuffle(len(changes), func(a, b int) { changes[a], changes[b] = changes[b], changes[a] })
 		}
 		changes[i%len(changes)]()
-		d.awaitEffect(fmt.Sprint("change ", i, "."))
+		d.checkEffect(count - i)
 		if i == max(count/4, len(changes)) {
 			before = d.usage()
 		}
@@ -74,12 +73,17 @@ const (
 	slackKiB = 8 << 10
 )
 
-// awaitEffect saves a new page, and waits until it is served. That save may or may not join the change before it.
-func (d *developer) awaitEffect(page string) {
-	d.watcher.after(func() { d.write("server.js", server(http.StatusOK, page)+"//"+d.content()) }, savedLine)
-	d.awaitPage("200 " + page)
+// checkEffect saves a new page, which must be served as soon as that is reported. A change may take several lines, and
+// each names its first file. So the last file that is saved has a new name, which sorts first because left counts down.
+func (d *developer) checkEffect(left int) {
+	name := fmt.Sprintf("%04d.js", left)
+	d.watcher.after(func() {
+		d.write("server.js", server(http.StatusOK, name)+"//"+d.content())
+		d.write(name, "")
+	}, "saved "+name+`.*: restarted .* in [\d.]+ s`)
+	d.wantPage("200 " + name)
 	if d.load == nil {
-		wait.Until(d.t, "both processes run again", func() error { return d.command("roboconf", "status").Run() })
+		d.run("roboconf", "status")
 		d.load = d.visit(http.MethodPost)
 	}
 }

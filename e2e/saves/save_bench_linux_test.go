@@ -122,6 +122,7 @@ func (c program) measure(b *testing.B, p project, afterSave func()) (median floa
 func (c program) upWatch(p project) func() {
 	p.run("roboconf", "up", "--until", "started") // a first build may take longer than a test waits for a line
 	p.watch()
+	p.wantPage("200 VERSION")
 	return func() {}
 }
 

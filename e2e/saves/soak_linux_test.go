@@ -13,7 +13,7 @@ func TestManyRandomSaves(t *testing.T) {
 	p.write("server.js", server(http.StatusOK, "first"))
 	p.generate(2)
 	watcher := p.watch()
-	p.awaitPage("200 first")
+	p.wantPage("200 first")
 	p.saveAtRandom(watcher, 200)
 }
 
@@ -39,10 +39,10 @@ func TestRebuildLosesNoRequestAndShowsErrors(t *testing.T) {
 require("http").createServer((_, answer) => answer.writeHead(status).end(name)).listen(process.env.PORT);`)
 	p.generate(2)
 	watcher := p.watch()
-	p.awaitPage("200 shop")
+	p.wantPage("200 shop")
 	load := p.visit(http.MethodPost)
 	watcher.after(func() { p.replace("package.json", `"shop"`, `"rebuilt"`) }, savedLine)
-	p.must(p.checkPage("200 rebuilt"))
+	p.wantPage("200 rebuilt")
 	p.wantNoFailure(load)
 	watcher.after(func() { p.replace("package.json", `"rebuilt"`, `"broken", "status": 500`) }, "with 500")
 	p.awaitPage("500 broken")

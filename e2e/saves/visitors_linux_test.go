@@ -3,6 +3,7 @@
 package saves
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -37,6 +38,13 @@ func (p project) checkPage(want string) error {
 	return nil
 }
 
+// wantPage checks the page at once, with one request for each of two processes.
+func (p project) wantPage(want string) {
+	p.t.Helper()
+	p.must(errors.Join(p.checkPage(want), p.checkPage(want)))
+}
+
+// awaitPage is for a program of which no success was reported.
 func (p project) awaitPage(want string) {
 	p.t.Helper()
 	wait.Until(p.t, "the page", func() error { return p.checkPage(want) })
