@@ -44,8 +44,7 @@ func stream[Q, V any](r router, route api.Route[Q, V], answer func(ctx context.C
 			return
 		}
 		if _, streams := any(&q).(api.Streamer); streams {
-			out.limited = false                // the output of a program waits for its reader
-			_ = out.control.EnableFullDuplex() // HTTP/2 has that anyway
+			out.enableDuplex()
 		}
 		if abandoned(req) {
 			return
@@ -138,6 +137,17 @@ type response struct {
 
 func newResponse(w http.ResponseWriter, req *http.Request) *response {
 	return &response{w: w, req: req, control: http.NewResponseController(w), limited: req.Method != http.MethodGet}
+}
+
+// enableDuplex lets the handler write while it reads the body. With HTTP/1 the connection cannot be used again: if the
+// body ends after the handler, response.finishRequest of net/http starts a background read, and conn.serve then panics
+// with "invalid concurrent Body.Read call" and drops the next request.
+func (s *response) enableDuplex() {
+	s.limited = false // the output of a program waits for its reader
+	if s.req.ProtoMajor == 1 {
+		_ = s.control.EnableFullDuplex() // only a writer without a connection lacks it
+		s.w.Header().Set("Connection", "close")
+	}
 }
 
 func (s *response) send(value any) error { return s.write(http.StatusOK, value) }

@@ -52,7 +52,7 @@ func plainClient(t testing.TB, socket string) *http.Client {
 	return c
 }
 
-// serve answers count, echo and wait.
+// serve answers count, echo, unread and wait.
 func serve(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "api") // short: the name of a socket has about 100 bytes
@@ -75,6 +75,8 @@ func serve(t testing.TB) string {
 	echo := func(_ context.Context, q query) (query, error) { return q, nil }
 	reply(routes, testRoute[query, query]("GET /v1/echo"), echo)
 	reply(routes, testRoute[query, query]("POST /v1/echo"), echo)
+	unread := testRoute[api.Contents, api.None]("POST /v1/unread")
+	accept(routes, unread, func(context.Context, api.Contents) error { return nil })
 	wait := testRoute[api.None, string]("POST /v1/wait")
 	stream(routes, wait, func(ctx context.Context, _ api.None, send func(string) error) error {
 		if err := send("waiting"); err != nil {
@@ -315,5 +317,20 @@ func TestDocumentsArriveAsTheyAreOrFail(t *testing.T) {
 	routes.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v1/document?n=1", nil))
 	if got := w.Header().Get("Content-Type"); got != route.Media {
 		t.Errorf("the media type is %q", got)
+	}
+}
+
+// The reader of an archive stops before the end of the body, and a client with a token reuses connections.
+func TestNoRequestFollowsAStreamedBodyOnItsConnection(t *testing.T) {
+	c := plainClient(t, serve(t))
+	for path, closes := range map[string]bool{"/v1/unread": true, "/v1/echo": false} {
+		res, err := c.Post("http://roboconf"+path, "application/json", strings.NewReader("{}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		_ = res.Body.Close()
+		if res.StatusCode != http.StatusOK || res.Close != closes {
+			t.Errorf("%s: status %d, closes %t; want 200, %t", path, res.StatusCode, res.Close, closes)
+		}
 	}
 }
