@@ -59,9 +59,12 @@ func (a *Agent) failedJob(i int32) bool {
 	return a.coordinated() && in.policy != nil && in.policy.Job && in.failedIn(lifecycle.Start.String())
 }
 
-// sparesJob reports whether a message waits for the job that is running, because it only brings another version (LC-178).
+// sparesJob reports whether a message waits for the job that is running, because it only brings another version,
+// or has crossed the report of a start that the manager did not request (LC-178).
 func (a *Agent) sparesJob(m *message.Envelope, by supersession) bool {
 	request, _ := m.Body.(*message.InstanceRequest)
+	_, resets := m.Body.(*message.AgentReset)
+	crossed := !resets && a.current == nil && m.Time.Sub(a.running.since) < sentTogether
 	return a.coordinated() && a.running.op == lifecycle.Start && a.policy(a.running.inst).Job &&
-		(by != byStop || request != nil && request.KeepExports)
+		(by != byStop || crossed || request != nil && request.KeepExports)
 }

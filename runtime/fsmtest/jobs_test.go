@@ -130,3 +130,29 @@ func TestDatabaseStaysWhileItsJobRuns(t *testing.T) {
 		t.Fatal(h.States())
 	}
 }
+
+// LC-178.
+func TestRolloutCrossesTheStartOfAJob(t *testing.T) {
+	for _, machine := range []string{"/job", "/db"} {
+		g := Graph("VM target", "DB < VM exports ip", "Job < VM imports DB.ip", "Web < VM imports DB.ip")
+		h := New(&model.Application{
+			Graph:     g.WithPolicies(map[string]model.Policy{"Job": {Job: true}}),
+			Instances: Tree("/db VM", "/db/it DB", "/job VM", "/job/it Job", "/web VM", "/web/it Web"),
+		})
+		do(t, h, manager.DeployAndStart{})
+		h.Advance(time.Minute)
+		h.Hold = true
+		h.Inject("/job", agent.ServiceChanged{Path: "/job/it", State: agent.ServicePatched})
+		h.Do(manager.Rollout{Steps: []manager.RolloutStep{{Op: manager.Request{Path: machine}}}})
+		h.Advance(7 * time.Minute)
+		if h.State("/job/it") != lifecycle.Starting || h.State("/db/it") != lifecycle.DeployedStarted {
+			t.Fatalf("while %s is undeployed:\n%s", machine, h.States())
+		}
+		h.Hold = false
+		h.End("/web", agent.Ended{})
+		h.End("/job", agent.Ended{})
+		if h.Advance(5 * time.Minute); h.State(machine) != lifecycle.NotDeployed {
+			t.Fatalf("%s stays:\n%s", machine, h.States())
+		}
+	}
+}

@@ -38,6 +38,7 @@ const (
 const (
 	stopSilence = 5 * time.Second // until the target is asked whether the machine exists, if no recipe runs
 	longestStop = 5 * time.Minute
+	longestJob  = time.Hour // the silence of its agent is no longer noticed
 )
 
 // waiter identifies the machine whose drain waits for an answer. The zero value is none.
@@ -296,7 +297,7 @@ func (m *Manager) wakeWaiter(w waiter) {
 // continueDrain begins the next phase if all messages of this one are answered.
 func (m *Manager) continueDrain(a *app, k int32) {
 	d := a.hosts[k].drain
-	if d == nil || m.lastUnanswered(d.checks) != "" {
+	if d == nil || m.lastUnanswered(d.checks) != "" || m.drainAwaitsJob(a, k) {
 		return
 	}
 	if i, ok := a.paths[d.path]; ok && d.phase <= updating && m.settings.since(formatBarriers) {
@@ -319,6 +320,23 @@ func (m *Manager) continueDrain(a *app, k int32) {
 		problem = m.failedUpdate(d.checks)
 	}
 	m.endDrain(a, k, problem)
+}
+
+// drainAwaitsJob reports whether the drain of a rollout waits for a job that has begun after its step (LC-178).
+func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
+	h := &a.hosts[k]
+	if !a.rollout.Active() || !m.settings.since(formatLookahead) {
+		return false
+	}
+	top, there := a.paths[h.drain.path]
+	ends := a.nodes[h.node].state == lifecycle.Undeploying && h.corr == a.rollout.Correlation()
+	if !there || !ends && (len(h.waiting) == 0 || !a.drainsForRollout(k)) {
+		return false
+	}
+	runs := func(i int32) bool {
+		return a.nodes[i].state == lifecycle.Starting && a.isJob(i) && m.now.Sub(a.nodes[i].since) < longestJob
+	}
+	return ends && slices.ContainsFunc(a.below(top), runs) || h.drain.phase <= updating && m.rolling(a).AwaitsJob(top)
 }
 
 // endDrain does what the drain of a machine held back. If there is a problem, a rollout pauses instead.
@@ -392,6 +410,8 @@ func (m *Manager) drainTimer() {
 			if m.wakeDrain(d.until); d.phase == stopping && !working {
 				m.do(QueryMachine{a.machine(k)})
 			}
+		case m.drainAwaitsJob(a, k):
+			m.extendDrain(a, k)
 		case working:
 			m.setDrain(a, k, &drain{path: d.path, phase: overdue, checks: d.checks, until: m.now.Add(longestStop - waveLimit)})
 		case !m.online && a.nodes[a.hosts[k].node].state != lifecycle.Undeploying, d.phase == updating && m.restarts(d.checks):

@@ -139,6 +139,9 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 	return others, ""
 }
 
+// AwaitsJob reports whether the stop of an instance has to wait for a job.
+func (r *Run) AwaitsJob(top int32) bool { return r.awaitJobs(top).state == waiting }
+
 // awaitJobs holds a step that would interrupt a job, or take away what one imports, such as its database.
 func (r *Run) awaitJobs(top int32) progress {
 	g, path := r.Graph(), r.At(top).Path
