@@ -28,11 +28,10 @@ if [[ -d $folder/data ]]; then
 	found=$(grep -Eohs '^[0-9]+\.[0-9]+' "$folder"/data/*_upgrade_info | tail -n 1) || found=unknown
 	version=$(mariadbd --version | sed -E 's/.* Ver ([0-9]+\.[0-9]+).*/\1/')
 	same_version MariaDB "$folder/data" "$found" "$version" "$(how_to_move mariadb "$version")"
-else
-	require_backup mariadb ibdata1
 fi
+prepare_move mariadb ibdata1
 own_folder mysql "$folder"
 if [[ ! -d $folder/data ]]; then
 	create_data "$folder/new" # so that a start that is interrupted leaves no half of the data
-	mv "$folder/new" "$folder/data"
+	adopt_data
 fi

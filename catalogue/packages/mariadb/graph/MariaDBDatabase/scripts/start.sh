@@ -4,6 +4,7 @@ source "${0%/*}/lib/mariadb.sh"
 
 require_name database 'sys|information_schema|performance_schema'
 claim_account 'public|none'
+cancel_move
 remove_account "$user"
 create_database "$database"
 # In a GRANT, the name of the database is a pattern in which _ matches any character.

@@ -22,13 +22,12 @@ require connections '[0-9]+' 'a number'
 require memory '[0-9]+[kMG]B' 'a size such as 128MB'
 if [[ -d $PGDATA ]]; then
 	same_version PostgreSQL "$PGDATA" "$(<"$PGDATA/PG_VERSION")" "$version" "$(how_to_move postgresql "$version")"
-else
-	require_backup postgresql PG_VERSION
 fi
+prepare_move postgresql PG_VERSION
 own_folder postgres "$folder"
 if [[ ! -d $PGDATA ]]; then
 	PGDATA=$folder/new create_data # so that a start that is interrupted leaves no half of the data
-	mv "$folder/new" "$PGDATA"
+	adopt_data
 fi
 
 # Each binding that still exists starts after the server, and creates its account again.

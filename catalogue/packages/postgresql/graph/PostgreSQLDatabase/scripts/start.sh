@@ -4,6 +4,7 @@ source "${0%/*}/lib/postgresql.sh"
 
 require_name database 'template[01]'
 claim_account 'pg_.*|public|none'
+cancel_move
 remove_account "$user"
 create_database "$database" "$database:owner"
 sql -v user="$user" -v owner="$database:owner" <<-'END'

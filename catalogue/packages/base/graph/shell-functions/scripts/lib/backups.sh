@@ -5,6 +5,7 @@
 #   dump_database DATABASE   prints a dump
 #   load_database DATABASE   creates or replaces it, with the dump on the standard input. It calls save_for_undo
 #                            when it knows that the dump is good, and before it changes the database
+#   list_accounts            prints the accounts of bindings. Only a move needs it, and remove_account of binding.sh
 
 # backups_of DATABASE prints the files of its regular backups, the newest first.
 backups_of() {
@@ -45,27 +46,74 @@ back_up() {
 		fi
 	done
 	((${#failed[@]} == 0)) || fail "no backup of ${failed[*]} was written; the former ones are kept"
+	if [[ ${folder-} && -e $folder/move ]]; then save_final; fi
 }
+
+# A move takes the data to another version of the server, whose folder is inside the former one. Its files are:
+#   FORMER/move     the user asks that the next backup be the final one
+#   FORMER/final/   a dump of each database. It exists only while no account can change the data
+#   NEW/moved       the data come from these dumps. It is renamed to outdated when the former server gets an account
+
+# how_to_close PACKAGE FOLDER prints how to get a final backup.
+how_to_close() { echo "run \"roboconf shell MACHINE -- touch $2/move\" and \"roboconf run $1-backup\""; }
 
 # how_to_move PACKAGE VERSION prints how data get to another version of the server.
 how_to_move() {
-	echo "To move them, run roboconf run $1-backup there, then come back with \"folder: $folder/$2;\" in the instance"
+	echo "To move them, $(how_to_close "$1" "$folder") there, then come back with \"folder: $folder/$2;\" in the instance"
 }
 
-# last_change FOLDER PATTERN prints when the newest of some files was written, in seconds.
-last_change() { find -H "$1" -type f -name "$2" -printf '%Ts\n' | sort -n | tail -n 1; }
+# save_final removes all accounts with their connections, and then saves each database.
+save_final() {
+	local backups=$folder/final.new names name
+	rm -rf "$folder/move" "$folder/final" "$backups"
+	install -d -m 700 "$backups"
+	echo "the server is closed for a move; a restart opens it again"
+	names=$(list_accounts)
+	for name in $names; do remove_account "$name"; done
+	names=$(list_databases)
+	for name in $names; do
+		save_database "$name" 0 || fail "$name cannot be saved for the move; restart the server to open it again"
+	done
+	names=$(list_accounts)
+	[[ ! $names ]] || fail "the data cannot be moved, because these accounts can still write: $names"
+	mv "$backups" "$folder/final"
+}
 
-# require_backup PACKAGE FILE fails if such a move lacks a recent backup. The data of each server have that file.
-# A server writes when it stops, so its files are always somewhat newer than the backup.
-require_backup() {
-	local former=${folder%/*} minutes advice="Go back to that folder and its version, and run roboconf run $1-backup"
+# cancel_move is called before the data can change again.
+cancel_move() {
+	local file
+	for file in "$folder"/*/moved; do
+		if [[ -e $file ]]; then mv "$file" "${file%/*}/outdated"; fi
+	done
+	[[ -d $folder/final ]] || return 0
+	rm -rf "$folder/final.new"
+	mv "$folder/final" "$folder/final.new" # so that an interruption leaves no part of it
+	sync "$folder"
+	rm -rf "$folder/final.new"
+}
+
+# prepare_move PACKAGE FILE fails if the server would lack changes of a former one, whose data have that file.
+# Before the first start, it sets backups to the final dumps of that server.
+prepare_move() {
+	local former=${folder%/*}
 	[[ -e $former/data/$2 ]] || return 0
-	compgen -G "$backups/*.[0-9]*.dump" >/dev/null ||
-		fail "$former has data, but $backups has no backup, so the server would be empty." "$advice"
-	minutes=$((($(last_change "$former/data" '*') - $(last_change "$backups" '*.[0-9]*.dump')) / 60))
-	((minutes <= 15)) ||
-		fail "the server of $former ran for $minutes minutes after its last backup, so data may be lost." \
-			"$advice. If nothing was written since, touch that backup in $backups"
+	if [[ -d $folder/data ]]; then
+		[[ ! -e $folder/outdated ]] ||
+			fail "the server of $former was opened after its data were moved, so $folder may lack changes." \
+				"Move them again to a new folder, such as $folder-2. To go on without them, remove $folder/outdated"
+	elif [[ ! -e $folder/moved ]]; then # otherwise the data were lost after the move, and the backups are newer
+		[[ -d $former/final ]] ||
+			fail "$former has data without a final backup, so changes may be lost. The data are unchanged." \
+				"Go back to that folder and its version, $(how_to_close "$1" "$former"), then come back"
+		backups=$former/final
+	fi
+}
+
+# adopt_data makes $folder/new the data of the server.
+adopt_data() {
+	mv "$folder/new" "$folder/data"
+	rm -f "$folder/outdated"
+	if [[ $backups == "${folder%/*}/final" ]]; then touch "$folder/moved"; fi
 }
 
 # restore_all loads the newest backup of each database into a new server.
@@ -100,6 +148,7 @@ restore() {
 		fail "there is no backup $wanted; $backups has ${known:-none}"
 	fi
 	exec <"$file" # it may be the file that is replaced next
+	if [[ ${folder-} ]]; then cancel_move; fi
 	load_database "$name"
 	echo "restored $name from $file"
 }

@@ -27,6 +27,8 @@ remove_account() {
 	if [[ $found ]]; then sql <<<"DROP USER '$1'@'%'; KILL CONNECTION USER '$1'@'%'"; fi
 }
 
+list_accounts() { sql <<<"SELECT User FROM mysql.roles_mapping WHERE Host = '%' AND Role = 'roboconf:accounts'"; }
+
 list_databases() {
 	sql <<-'END'
 		SELECT schema_name FROM information_schema.schemata WHERE schema_name REGEXP '^[A-Za-z0-9][A-Za-z0-9_-]*$'

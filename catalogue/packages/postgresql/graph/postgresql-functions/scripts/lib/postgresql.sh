@@ -59,6 +59,11 @@ remove_account() {
 	sql -v user="$1" <<<'DROP ROLE :"user"'
 }
 
+list_accounts() {
+	sql <<<"SELECT rolname FROM pg_roles WHERE rolcanlogin AND rolname <> 'postgres' AND oid IN
+		(SELECT member FROM pg_auth_members WHERE pg_get_userbyid(roleid) = 'roboconf:accounts')"
+}
+
 list_databases() {
 	sql <<<"SELECT datname FROM pg_database WHERE pg_get_userbyid(datdba) = datname || ':owner' ORDER BY 1"
 }
