@@ -124,6 +124,8 @@ func (s site) keptSecrets(t *testing.T) {
 	u.Fails(t, "still has roboconf-", "env", "remove", story.Environment)
 	u.Run(t, "", "push", "--yes")
 	u.Run(t, "mail", "secret", "list")
+	u.Run(t, "keeps its secrets", "destroy", "--volumes")
+	s.awaitLeft(t, 1, 0)
 	u.Run(t, "", "destroy", "--volumes")
 	s.awaitLeft(t, 0, 0)
 }

@@ -119,6 +119,9 @@ holds) # says what the account has besides programs and copies
 	echo "generated=$(any "$state/generated")"
 	shared=${XDG_CONFIG_HOME:-$HOME/.config}/roboconf/secrets
 	echo "secrets=$(any "$shared" "$state/application-secrets" "$state/trusted" ! -path '*/.revisions-*')"
+	# A push sends the keys of sealed values again, see secret.IsSealingKey.
+	echo "typed=$(find "$shared" "$state/application-secrets" -name '.*' -prune -o \
+		-type f ! -name 'sealing-key-*' -print 2>/dev/null | head -n 1)"
 	;;
 run) # NAME USER ARGUMENTS...: runs installed programs for a user
 	roboconf=$root/$1/roboconf

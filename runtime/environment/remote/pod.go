@@ -82,7 +82,7 @@ func (r *Application) openPod(ctx context.Context, installs, updates bool) error
 }
 
 // removePod removes the pod unless it manages other applications. Its files stay while they have passwords for data that
-// is kept, and unless all is set, also for the secrets and permissions of the user.
+// is kept or secrets that a user has set, and unless all is set, also for permissions and the keys of sealed values.
 func (r *Application) removePod(ctx context.Context, all bool) error {
 	has, err := r.conn.call(ctx, nil, "holds")
 	if err != nil || has["deployments"] != "" {
@@ -93,5 +93,6 @@ func (r *Application) removePod(ctx context.Context, all bool) error {
 	}
 	_ = r.tunnel.close() // it has answered
 	r.tunnel = nil
-	return r.Pod.Remove(ctx, has["generated"] != "" || has["secrets"] != "" && !all, r.Progress)
+	keep := has["generated"] != "" || has["typed"] != "" || has["secrets"] != "" && !all
+	return r.Pod.Remove(ctx, keep, r.Progress)
 }

@@ -151,7 +151,8 @@ func (p *Pod) Remove(ctx context.Context, keepFiles bool, progress func(i18n.Tex
 	}
 	objects := []kubeapi.Object{&kubeapi.StatefulSet{}, &kubeapi.Pod{}}
 	if keepFiles && claim.Spec.VolumeName != "" {
-		progress(i18n.Textf("the volume %s keeps its secrets for the next push; destroy --volumes removes it", p.name()))
+		progress(i18n.Textf("the volume %s keeps its secrets for the next push; a further destroy --volumes deletes them",
+			p.name()))
 	} else {
 		objects = append(objects, &claim)
 	}
