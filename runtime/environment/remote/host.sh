@@ -120,8 +120,8 @@ holds) # says what the account has besides programs and copies
 	shared=${XDG_CONFIG_HOME:-$HOME/.config}/roboconf/secrets
 	echo "secrets=$(any "$shared" "$state/application-secrets" "$state/trusted" ! -path '*/.revisions-*')"
 	# A push sends the keys of sealed values again, see secret.IsSealingKey.
-	echo "typed=$(find "$shared" "$state/application-secrets" -name '.*' -prune -o \
-		-type f ! -name 'sealing-key-*' -print 2>/dev/null | head -n 1)"
+	typed() { find "$@" -name '.*' -prune -o -type f ! -name 'sealing-key-*' -print 2>/dev/null | head -n 1; }
+	echo "typed=$(typed "$shared" "$state/application-secrets")"
 	;;
 run) # NAME USER ARGUMENTS...: runs installed programs for a user
 	roboconf=$root/$1/roboconf
