@@ -21,6 +21,15 @@ func server(status int, page string) string {
 `, status, page)
 }
 
+// slowServer takes 4 s for a PUT. Its page tells whether it has got one.
+const slowServer = `let page = "idle";
+require("http").createServer((request, answer) => {
+  if (request.method != "PUT") return answer.end(page);
+  page = "busy";
+  setTimeout(() => answer.end("slow"), 4000);
+}).listen(process.env.PORT);
+`
+
 // One lab serves both stories, because its start takes most of the time.
 func TestErrorPagesAndRandomSaves(t *testing.T) {
 	testenv.NoRetry(t)
@@ -48,7 +57,14 @@ func (p project) showErrors(file string) *background {
 	}
 	save(http.StatusOK, "mended", savedLine)
 	save(http.StatusInternalServerError, "debug page", "saved .* 500")
+	watcher.after(func() { p.write(file, slowServer) }, savedLine)
+	slow := make(chan string, 1)
+	go func() { slow <- p.request(&http.Transport{DisableKeepAlives: true}, http.MethodPut) }()
+	p.awaitPage("200 busy")
 	save(http.StatusOK, "", savedLine)
+	if got := <-slow; got != "200 slow" {
+		p.t.Errorf("a slow request during a save gets %q", got)
+	}
 	load := p.visit(http.MethodPost)
 	load.awaitRequests(p.t, 2)
 	save(http.StatusOK, "again", savedLine)

@@ -72,12 +72,12 @@ func (p *programs) Programs(ctx context.Context) (list []patch.Program, err erro
 func (p *programs) Restart(ctx context.Context, paths []string) (patch.Outcome, error) {
 	jobs, _, _ := p.restart(paths, true)
 	first := p.await(p.work, jobs, false)
-	services, revived, killed := p.restart(paths, false)
+	services, revived, stopped := p.restart(paths, false)
 	o := p.await(ctx, services, false)
 	if first.State >= o.State && len(jobs) > 0 {
 		o = first
 	}
-	o.Revived, o.Killed = revived, killed
+	o.Revived, o.Killed, o.GaveUp = revived, stopped.Killed, stopped.GaveUp
 	return o, nil
 }
 
@@ -92,27 +92,30 @@ func ofKind(all []agent.Program, jobs bool) []agent.Program {
 
 // restart begins the restart of the jobs or of the services among some programs, after the running recipe. So a start
 // that the state machine has requested has not begun, and gets the present files.
-func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revived, killed bool) {
+func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revived bool, _ service.Stopped) {
 	p.h.exclusive.Lock()
 	defer p.h.exclusive.Unlock()
 	all, _ := p.list(p.work, paths...) // the end of the agent ends the stream too
 	all = ofKind(all, jobs)
 	var restarts sync.WaitGroup
-	var anyRevived, anyKilled atomic.Bool
+	var anyRevived, anyKilled, anyGaveUp atomic.Bool
 	for _, one := range all {
 		restarts.Go(func() {
-			var restarted, killed bool
+			var restarted bool
+			var stopped service.Stopped
 			if p.h.awaitRespawn(one.View.Path); one.Phase == agent.ProgramStarted {
-				restarted, killed = p.services.Restart(p.work, p.callOf(one))
+				restarted, stopped = p.services.Restart(p.work, p.callOf(one))
 			}
-			if anyKilled.CompareAndSwap(false, killed); !restarted && one.Phase != agent.ProgramIdle {
+			anyKilled.CompareAndSwap(false, stopped.Killed)
+			anyGaveUp.CompareAndSwap(false, stopped.GaveUp)
+			if !restarted && one.Phase != agent.ProgramIdle {
 				p.h.loop.Post(agent.ServiceChanged{Path: one.View.Path, State: agent.ServicePatched})
 				anyRevived.Store(true)
 			}
 		})
 	}
 	restarts.Wait()
-	return all, anyRevived.Load(), anyKilled.Load()
+	return all, anyRevived.Load(), service.Stopped{Killed: anyKilled.Load(), GaveUp: anyGaveUp.Load()}
 }
 
 // await returns the outcome with the greatest state.

@@ -96,6 +96,8 @@ type Outcome struct {
 	Revived bool `json:"revived,omitempty"`
 	// Killed means that the former process did not end at its stop signal in time.
 	Killed bool `json:"killed,omitempty"`
+	// GaveUp means that the former process was stopped although a request had no answer yet.
+	GaveUp bool `json:"gaveUp,omitempty"`
 }
 
 // Failed reports whether the program does not work.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"maps"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,8 +29,8 @@ const (
 	holdSocket = "hold.sock"
 )
 
-// requestTime is how long a backend may take for a request before Hold gives up on it. It counts from the request, so
-// an idle WebSocket, a stream of events or a breakpoint delays nothing.
+// requestTime is how long Hold waits for the end of a request. It counts from the request, so an idle WebSocket or a
+// stream of events delays nothing. The restart of the backend waits for a slower request, in awaitRequests.
 const requestTime = time.Second
 
 // gate is the socket of one balancer. It is open while any caller holds.
@@ -40,7 +41,7 @@ type gate struct {
 }
 
 // Hold makes new requests wait in the balancers of the machine, and returns when the backends have answered the
-// others. release lets them go, and may be called several times. After an error, nothing is held.
+// quick ones. release lets them go, and may be called several times. After an error, nothing is held.
 func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 	s.mu.Lock()
 	services := slices.Collect(maps.Values(s.watched))
@@ -131,7 +132,12 @@ func threadsOf(pids []int) (threads []int) {
 // connection is a TCP connection that is open, or is being opened.
 type connection struct {
 	remotePort uint16
-	sinceSent  time.Duration // 0 if that is not known
+	// The other fields are 0 if they are not known.
+	id                       uint64
+	remote                   netip.Addr
+	localPort                uint16
+	sent, received           uint32 // segments with data
+	sinceSent, sinceReceived time.Duration
 }
 
 // connections returns those of the machine. The tables in /proc are the second choice, because they have no times, and

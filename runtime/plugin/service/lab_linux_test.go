@@ -2,10 +2,12 @@ package service
 
 import (
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/model"
@@ -58,8 +60,66 @@ func TestConnectionsAreSeenUntilTheAnswer(t *testing.T) {
 	wait.True(t, "the connection is gone", func() bool { return !seen() })
 }
 
+func TestWhichConnectionsAwaitAnAnswer(t *testing.T) {
+	used := func(sent, received time.Duration) connection {
+		return connection{sent: 1, received: 2, sinceSent: sent * time.Second, sinceReceived: received * time.Second}
+	}
+	for name, c := range map[string]struct {
+		connection
+		balanced, direct bool
+	}{
+		"check":          {connection{}, false, false},
+		"first request":  {connection{received: 1}, true, true},
+		"stream":         {used(2, 9), false, false},
+		"pong":           {used(2, 2), false, false},
+		"second request": {used(9, 2), false, true},
+		"old message":    {used(90, 60), false, false},
+	} {
+		if c.unanswered(true, slowRequestTime) != c.balanced || c.unanswered(false, slowRequestTime) != c.direct {
+			t.Errorf("%s: want %t behind a balancer, and %t without", name, c.balanced, c.direct)
+		}
+	}
+}
+
+func TestOnlyAnUnansweredRequestIsGivenUp(t *testing.T) {
+	m := newMachine(t, model.Policy{}, nil)
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	m.must(err)
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	m.must(err)
+	defer client.Close()
+	server, err := l.Accept()
+	m.must(err)
+	defer server.Close()
+	at := []netip.AddrPort{netip.MustParseAddrPort(l.Addr().String())}
+	_, unsupported := diagnoseConnections()
+	givesUpAfter := func(from, to net.Conn) bool {
+		_, err := from.Write([]byte{0})
+		m.must(err)
+		_, err = to.Read([]byte{0})
+		m.must(err)
+		return awaitRequests(t.Context(), at, true, time.Millisecond)
+	}
+	if got := givesUpAfter(client, server); got != (unsupported == nil) {
+		t.Errorf("the request is given up: %t; sock_diag gives %v", got, unsupported)
+	}
+	if givesUpAfter(server, client) || givesUpAfter(client, server) {
+		t.Error("a WebSocket counts as a request")
+	}
+}
+
+func TestOnlyTheGatewayBringsDirectClients(t *testing.T) {
+	const routes = "eth0\t00000000\t010011AC\t0003\t0\t0\t0\t00000000\t0\t0\t0\n"
+	for address, want := range map[string]bool{"172.17.0.1": true, "172.17.0.2": false, "::1": false} {
+		if isGateway(routes, netip.MustParseAddr(address)) != want {
+			t.Errorf("%s: want %t", address, want)
+		}
+	}
+}
+
 func FuzzParseConnection(f *testing.F) {
-	f.Add(append([]byte{52, 0, diagInfo, 0}, make([]byte, 48)...))
+	f.Add(append([]byte{164, 0, diagInfo, 0}, make([]byte, 160)...))
 	f.Fuzz(func(_ *testing.T, attributes []byte) {
 		parseConnection(append([]byte{1: tcpEstablished, diagMessageSize - 1: 0}, attributes...))
 	})

@@ -31,20 +31,23 @@ const (
 	longestWait = 30 * time.Second
 )
 
+// Stopped says how the former process of a Restart ended. The fields are those of patch.Outcome.
+type Stopped struct{ Killed, GaveUp bool }
+
 // Restart replaces the process of a started service, whose state and exports stay. No recipe may run meanwhile. It does
 // nothing and returns false if the failure of the process has been reported.
-func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted, killed bool) {
+func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted bool, stopped Stopped) {
 	path := c.View.Path
 	var want command
 	var r plugin.Result
 	old := s.find(path)
 	if old != nil {
 		if old.hold(); old.reported == agent.ServiceExited {
-			return false, false
+			return false, stopped
 		}
 		s.forget(path)
 		var err error
-		killed, err = old.stopQuickly(ctx)
+		stopped, err = old.stopQuickly(ctx)
 		want, r = old.want, plugin.ResultOf(err)
 		want.digest, want.former = old.record.Digest, new(old.record)
 		old.release()
@@ -60,22 +63,32 @@ func (s *Supervisor) Restart(ctx context.Context, c *plugin.Call) (restarted, ki
 		s.watch(gone(s, path, r))
 	}
 	s.Resume(path)
-	return true, killed
+	return true, stopped
 }
 
-func (v *service) stopQuickly(ctx context.Context) (killed bool, err error) {
-	how := v.record.stopping()
-	// A worker may be finishing a task, and no request waits for it.
-	if v.daemon == nil || len(v.entrances()) == 0 || limit(v.record.Recipe, lifecycle.Stop, 0) > 0 {
-		return v.stop(ctx, how)
+// stopQuickly sends the stop signal after the open requests, because many programs die of it at once.
+func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) {
+	if v.daemon == nil {
+		return stopped, nil
 	}
-	ctx, kill := context.WithTimeout(ctx, busyStop)
+	want, _ := v.current()
+	how, at, balanced := v.record.stopping(), v.entrances(), want.backend("port") != ""
+	own := limit(v.record.Recipe, lifecycle.Stop, 0)
+	stopped.GaveUp = len(at) > 0 && awaitRequests(ctx, at, balanced, cmp.Or(own, slowRequestTime))
+	ctx, kill := context.WithCancel(ctx)
 	defer kill()
-	defer time.AfterFunc(quickStop, func() {
-		process.Until(ctx, func() bool { return !slices.ContainsFunc(v.daemon.Members(), process.Busy) })
-		kill()
-	}).Stop()
-	return v.stop(ctx, how)
+	if len(at) > 0 && own == 0 { // a worker may be finishing a task, and no request waits for it
+		how.grace = quickStop + slowRequestTime
+		busy, cancel := context.WithTimeout(ctx, busyStop)
+		defer cancel()
+		defer time.AfterFunc(quickStop, func() {
+			process.Until(busy, func() bool { return !slices.ContainsFunc(v.daemon.Members(), process.Busy) })
+			awaitRequests(ctx, at, balanced, slowRequestTime) // those that no balancer has held
+			kill()
+		}).Stop()
+	}
+	stopped.Killed, err = v.stop(ctx, how)
+	return stopped, err
 }
 
 // entrances returns the addresses at which other machines call a service.

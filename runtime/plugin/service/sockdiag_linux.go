@@ -3,9 +3,9 @@ package service
 import (
 	"encoding/binary"
 	"errors"
+	"net/netip"
 	"syscall"
 	"time"
-	"unsafe"
 )
 
 // From sock_diag(7), linux/inet_diag.h and net/tcp_states.h.
@@ -75,11 +75,20 @@ func readConnections(fd int, list []connection) ([]connection, error) {
 
 // parseConnection reads a struct inet_diag_msg with its attributes.
 func parseConnection(data []byte) connection {
-	const sentAt = syscall.SizeofRtAttr + int(unsafe.Offsetof(syscall.TCPInfo{}.Last_data_sent))
-	state, c := data[1], connection{remotePort: binary.BigEndian.Uint16(data[6:])}
-	for at := diagMessageSize; state == tcpEstablished && at+sentAt+4 <= len(data); {
+	state, c := data[1], connection{
+		localPort: binary.BigEndian.Uint16(data[4:]), remotePort: binary.BigEndian.Uint16(data[6:]),
+		id: binary.NativeEndian.Uint64(data[44:]), // idiag_cookie
+	}
+	if c.remote = netip.AddrFrom16([16]byte(data[24:])).Unmap(); data[0] == syscall.AF_INET {
+		c.remote = netip.AddrFrom4([4]byte(data[24:]))
+	}
+	// The offsets in struct tcp_info (linux/tcp.h, since 4.6).
+	const lastDataSent, lastDataRecv, dataSegsIn, dataSegsOut = 44, 52, 152, 156
+	for at := diagMessageSize; state == tcpEstablished && at+syscall.SizeofRtAttr+dataSegsOut+4 <= len(data); {
 		if binary.NativeEndian.Uint16(data[at+2:]) == diagInfo {
-			c.sinceSent = time.Duration(binary.NativeEndian.Uint32(data[at+sentAt:])) * time.Millisecond
+			field := func(offset int) uint32 { return binary.NativeEndian.Uint32(data[at+syscall.SizeofRtAttr+offset:]) }
+			c.sent, c.sinceSent = field(dataSegsOut), time.Duration(field(lastDataSent))*time.Millisecond
+			c.received, c.sinceReceived = field(dataSegsIn), time.Duration(field(lastDataRecv))*time.Millisecond
 		}
 		at += max(int(binary.NativeEndian.Uint16(data[at:]))+3, syscall.SizeofRtAttr) &^ 3
 	}

@@ -264,6 +264,10 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 	})
 	balancers(Container.Release)
 	for _, t := range tasks {
+		if t.outcome.GaveUp {
+			r.Note = i18n.Textf("gave up on a request that %s did not answer in time; timeout.stop gives it longer", t.Component)
+			break
+		}
 		if t.outcome.Killed {
 			r.Note = i18n.Textf("%s did not end in time and was killed; timeout.stop gives it longer", t.Component)
 		}

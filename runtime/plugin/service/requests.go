@@ -1,0 +1,74 @@
+package service
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/plugin/process"
+)
+
+const (
+	// slowRequestTime is how long a restart lets a request run, unless timeout.stop is set. It counts from the request,
+	// so an old breakpoint delays nothing.
+	slowRequestTime = 25 * time.Second
+	// followTime is how soon a pong follows its ping, and a body its headers.
+	followTime = 100 * time.Millisecond
+)
+
+// unanswered reports whether the client of an incoming connection waits for an answer. A balancer opens a connection
+// for each request, so its later data belong to a WebSocket, and its checks in a lab send nothing. Other clients reuse
+// connections, and only the times tell their requests from the messages of a WebSocket.
+func (c connection) unanswered(balanced bool, most time.Duration) bool {
+	if c.sent == 0 {
+		return c.received > 0
+	}
+	return !balanced && c.sinceReceived < most && c.sinceSent > c.sinceReceived+followTime
+}
+
+// isGateway reports whether a table of routes has an address as its default gateway (net/ipv4/fib_trie.c,
+// fib_route_seq_show). Connections through a published port come from there, so not from a balancer.
+func isGateway(routes string, a netip.Addr) bool {
+	return a.Is4() && strings.Contains(routes, fmt.Sprintf("\t00000000\t%08X\t", binary.NativeEndian.Uint32(a.AsSlice())))
+}
+
+// awaitRequests waits for the answers to the requests that are open at some ports now, and reports whether it gave up
+// on one. Later requests do not count, because without a balancer they may never end.
+func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most time.Duration) (gaveUp bool) {
+	all, _ := diagnoseConnections() // nothing else tells what is answered
+	routes := sync.OnceValue(func() string {
+		table, _ := os.ReadFile("/proc/net/route") // without it, no gateway is known
+		return string(table)
+	})
+	open := slices.DeleteFunc(all, func(c connection) bool {
+		return !slices.ContainsFunc(at, func(a netip.AddrPort) bool { return a.Port() == c.localPort }) ||
+			!c.unanswered(balanced && !isGateway(routes(), c.remote), most)
+	})
+	ctx, cancel := context.WithTimeout(ctx, most)
+	defer cancel()
+	var waitedAt time.Time
+	ended := len(open) == 0 || process.Until(ctx, func() bool {
+		waits := false
+		all, _ := diagnoseConnections() // it has just worked
+		for _, c := range all {
+			switch i := slices.IndexFunc(open, func(o connection) bool { return o.id == c.id }); {
+			case i < 0:
+			case c.sent != open[i].sent: // the rest of the answer may follow
+				sends := c.sinceSent < followTime && c.received == open[i].received
+				waits = waits || sends && time.Since(waitedAt) < requestTime
+			case c.sinceReceived >= most:
+				gaveUp = true
+			default:
+				waits, waitedAt = true, time.Now()
+			}
+		}
+		return !waits
+	})
+	return gaveUp || !ended
+}
