@@ -55,11 +55,21 @@ add_hold() {
 	fi
 }
 
+# explain_errors replaces the page for 503 in a lab.
+explain_errors() {
+	local backend text='No web process answers. See why with: roboconf status, roboconf logs'
+	in_lab || return 0
+	for backend in "${!servers[@]}"; do
+		servers[$backend]+="  http-error status 503 content-type text/plain string '$text'"$'\n'
+	done
+}
+
 count=0
 declare -A servers=([_any]='')
 {
 	each_backend add_backend
 	add_hold
+	explain_errors
 	for backend in "${!servers[@]}"; do printf 'backend %s\n%s' "$backend" "${servers[$backend]}"; done
 } >"$ROBOCONF_CONFIG_DIR/backends.new"
 mv "$ROBOCONF_CONFIG_DIR"/backends.{new,cfg}

@@ -11,8 +11,8 @@ core.register_action("hold", { "http-req" }, function()
 	agent:close()
 end)
 
--- Waits until a reload replaces this worker, but not beyond its first 15 s.
-local deadline = os.time() + 15
+-- Waits until a reload replaces this worker, but not beyond its first 45 s.
+local deadline = os.time() + 45
 core.register_action("await_reload", { "http-req" }, function(txn)
 	while txn.sf:stopping() == "0" and os.time() < deadline do core.msleep(10) end
 end)
