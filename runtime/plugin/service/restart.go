@@ -26,6 +26,8 @@ const (
 	busyStop  = 4 * time.Second
 	// uncheckedTime is how long the checks wait for the port, because they would take the processor from the program.
 	uncheckedTime = 3 * time.Second
+	// visitorsFirst lets the requests that were held reach the program before that of the check.
+	visitorsFirst = 50 * time.Millisecond
 	// A restart stops waiting for the port of a program that is idle, as nodemon is after a crash, or computes for ever.
 	idleWait    = 5 * time.Second
 	longestWait = 30 * time.Second
@@ -110,7 +112,7 @@ func (v *service) entrances() (list []netip.AddrPort) {
 	return list
 }
 
-// accepts reports whether an address of this machine listens. That costs far less than reading /proc/net/tcp.
+// accepts reports whether an address of this machine listens.
 func accepts(at netip.AddrPort) bool {
 	c, err := net.DialTimeout("tcp", at.String(), 100*time.Millisecond)
 	return err == nil && c.Close() == nil
@@ -123,7 +125,7 @@ func (v *service) awaitPort(ctx context.Context, at []netip.AddrPort, over <-cha
 			return true
 		}
 		select {
-		case <-time.After(min(max(time.Since(began)/100, 3*time.Millisecond), 100*time.Millisecond)):
+		case <-time.After(min(max(time.Since(began)/20, 5*time.Millisecond), 20*time.Millisecond)):
 			continue
 		case <-over:
 		case <-v.daemon.Done():
@@ -164,7 +166,12 @@ func (v *service) deferChecks(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, uncheckedTime)
 	defer cancel()
-	v.awaitPort(ctx, at, nil)
+	if v.awaitPort(ctx, at, nil) && slices.ContainsFunc(v.entrances(), accepts) { // otherwise they need the relay
+		select {
+		case <-time.After(visitorsFirst):
+		case <-ctx.Done():
+		}
+	}
 }
 
 // Await waits until a service listens, or with checked until it has its first state, and returns what it does.

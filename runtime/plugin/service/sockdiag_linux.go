@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"net/netip"
+	"strconv"
 	"syscall"
 	"time"
 )
@@ -15,6 +16,7 @@ const (
 	diagMessageSize = 72 // of struct inet_diag_msg
 	tcpEstablished  = 1
 	tcpSynSent      = 2
+	tcpListen       = 10
 )
 
 // diagRequest is a message with a struct inet_diag_req_v2.
@@ -25,32 +27,42 @@ type diagRequest struct {
 	_                               [48]byte
 }
 
-// diagnoseConnections asks the kernel for the connections. It fails without the module tcp_diag.
-func diagnoseConnections() (list []connection, err error) {
+func diagnoseConnections() ([]connection, error) {
+	return diagnose(1<<tcpEstablished|1<<tcpSynSent, parseConnection)
+}
+
+func diagnoseListeners() ([]socket, error) {
+	return diagnose(1<<tcpListen, func(data []byte) socket {
+		return socket{
+			local: addressAt(data, 8), port: binary.BigEndian.Uint16(data[4:]), state: listening,
+			inode: strconv.FormatUint(uint64(binary.NativeEndian.Uint32(data[68:])), 10),
+		}
+	})
+}
+
+// diagnose asks the kernel for the sockets in some states. It fails without the module tcp_diag.
+func diagnose[T any](states uint32, parse func(message []byte) T) (list []T, err error) {
 	fd, err := syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_RAW|syscall.SOCK_CLOEXEC, syscall.NETLINK_INET_DIAG)
 	if err != nil {
 		return nil, err
 	}
 	defer syscall.Close(fd)
 	for _, family := range []uint8{syscall.AF_INET, syscall.AF_INET6} {
-		r := diagRequest{
-			family: family, protocol: syscall.IPPROTO_TCP, extensions: 1 << (diagInfo - 1),
-			states: 1<<tcpEstablished | 1<<tcpSynSent,
-		}
+		r := diagRequest{family: family, protocol: syscall.IPPROTO_TCP, extensions: 1 << (diagInfo - 1), states: states}
 		r.Len, r.Type, r.Flags = uint32(binary.Size(r)), diagByFamily, syscall.NLM_F_REQUEST|syscall.NLM_F_DUMP
 		data, _ := binary.Append(nil, binary.NativeEndian, r) // it has a fixed size
 		if _, err := syscall.Write(fd, data); err != nil {
 			return nil, err
 		}
-		if list, err = readConnections(fd, list); err != nil {
+		if list, err = readSockets(fd, list, parse); err != nil {
 			return nil, err
 		}
 	}
 	return list, nil
 }
 
-// readConnections appends the answer to one request.
-func readConnections(fd int, list []connection) ([]connection, error) {
+// readSockets appends the answer to one request.
+func readSockets[T any](fd int, list []T, parse func([]byte) T) ([]T, error) {
 	buffer := make([]byte, 32<<10)
 	for {
 		n, err := syscall.Read(fd, buffer)
@@ -68,19 +80,24 @@ func readConnections(fd int, list []connection) ([]connection, error) {
 			case m.Header.Type != diagByFamily || len(m.Data) < diagMessageSize:
 				return nil, errors.ErrUnsupported
 			}
-			list = append(list, parseConnection(m.Data))
+			list = append(list, parse(m.Data))
 		}
 	}
+}
+
+// addressAt reads an address in a struct inet_diag_msg.
+func addressAt(data []byte, offset int) netip.Addr {
+	if data[0] == syscall.AF_INET {
+		return netip.AddrFrom4([4]byte(data[offset:]))
+	}
+	return netip.AddrFrom16([16]byte(data[offset:])).Unmap()
 }
 
 // parseConnection reads a struct inet_diag_msg with its attributes.
 func parseConnection(data []byte) connection {
 	state, c := data[1], connection{
 		localPort: binary.BigEndian.Uint16(data[4:]), remotePort: binary.BigEndian.Uint16(data[6:]),
-		id: binary.NativeEndian.Uint64(data[44:]), // idiag_cookie
-	}
-	if c.remote = netip.AddrFrom16([16]byte(data[24:])).Unmap(); data[0] == syscall.AF_INET {
-		c.remote = netip.AddrFrom4([4]byte(data[24:]))
+		remote: addressAt(data, 24), id: binary.NativeEndian.Uint64(data[44:]), // idiag_cookie
 	}
 	// The offsets in struct tcp_info (linux/tcp.h, since 4.6).
 	const lastDataSent, lastDataRecv, dataSegsIn, dataSegsOut = 44, 52, 152, 156

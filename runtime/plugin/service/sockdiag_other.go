@@ -5,3 +5,4 @@ package service
 import "errors"
 
 func diagnoseConnections() ([]connection, error) { return nil, errors.ErrUnsupported }
+func diagnoseListeners() ([]socket, error)       { return nil, errors.ErrUnsupported }

@@ -33,9 +33,20 @@ const (
 	listening   = "0A"
 )
 
-// sockets returns the TCP sockets with a local port (0 for any), or only the listening ones. Those come first in the tables, and
-// reading the rest takes milliseconds. ok is false on systems without the tables.
+// sockets returns the TCP sockets with a local port (0 for any), or only the listening ones. ok is false on systems that
+// do not tell.
 func sockets(port int, onlyListening bool) (list []socket, ok bool) {
+	if onlyListening {
+		if all, err := diagnoseListeners(); err == nil {
+			return slices.DeleteFunc(all, func(s socket) bool { return port != 0 && int(s.port) != port }), true
+		}
+	}
+	return socketsInProc(port, onlyListening)
+}
+
+// socketsInProc takes milliseconds, because the kernel walks the table of connections of the whole host
+// (net/ipv4/tcp_ipv4.c, established_get_first). The listening sockets come first.
+func socketsInProc(port int, onlyListening bool) (list []socket, ok bool) {
 	for _, name := range [...]string{"/proc/net/tcp", "/proc/net/tcp6"} {
 		f, err := os.Open(name)
 		if err != nil {

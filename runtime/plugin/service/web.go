@@ -111,6 +111,8 @@ func (v *service) watchWeb(ctx context.Context) {
 		pause := min(max(o.age/50, 5*time.Millisecond), 250*time.Millisecond)
 		if state != 0 {
 			pause = time.Second
+		} else if s.chosen != nil && s.chosen.asking { // the answer ends the pause
+			pause = 250 * time.Millisecond
 		}
 		select {
 		case take := <-answers:
