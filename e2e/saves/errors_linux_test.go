@@ -51,9 +51,7 @@ func (p project) showErrors(file string) *background {
 	save := func(status int, page, line string) {
 		p.t.Helper()
 		watcher.after(func() { p.write(file, server(status, page)) }, line)
-		for range 2 { // one request for each process
-			p.must(p.checkPage(fmt.Sprint(status, " ", page)))
-		}
+		p.wantPage(fmt.Sprint(status, " ", page))
 	}
 	save(http.StatusOK, "mended", savedLine)
 	save(http.StatusInternalServerError, "debug page", "saved .* 500")

@@ -111,9 +111,9 @@ func (p project) commit() {
 }
 
 // generate runs init, sets the number of web processes, and commits.
-func (p project) generate(copies int) {
+func (p project) generate(copies int, flags ...string) {
 	const instances = "roboconf/instances/main.instances"
-	p.run("roboconf", "init")
+	p.run("roboconf", append([]string{"init"}, flags...)...)
 	p.publish(instances)
 	if copies > 1 {
 		p.replace(instances, `instance of WebMachine \{\n`, fmt.Sprintf("${0}\tcount: %d;\n", copies))

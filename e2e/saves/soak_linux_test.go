@@ -3,8 +3,11 @@
 package saves
 
 import (
+	"fmt"
+	"io"
 	"net/http"
 	"testing"
+	"time"
 )
 
 func TestManyRandomSaves(t *testing.T) {
@@ -33,11 +36,16 @@ func TestErrorPagesOfASource(t *testing.T) {
 }
 
 func TestRebuildLosesNoRequestAndShowsErrors(t *testing.T) {
-	p := newProject(t)
+	for _, balancer := range []string{"haproxy", "nginx"} {
+		t.Run(balancer, func(t *testing.T) { newProject(t).rebuild(balancer) })
+	}
+}
+
+func (p project) rebuild(balancer string) {
 	p.write("package.json", manifest)
 	p.write("server.js", `const {status = 200, name} = require("./package.json");
 require("http").createServer((_, answer) => answer.writeHead(status).end(name)).listen(process.env.PORT);`)
-	p.generate(2)
+	p.generate(2, "--balancer", balancer)
 	watcher := p.watch()
 	p.wantPage("200 shop")
 	load := p.visit(http.MethodPost)
@@ -47,4 +55,27 @@ require("http").createServer((_, answer) => answer.writeHead(status).end(name)).
 	watcher.after(func() { p.replace("package.json", `"rebuilt"`, `"broken", "status": 500`) }, "with 500")
 	p.awaitPage("500 broken")
 	p.must(p.checkPage("500 broken"))
+}
+
+func TestDownloadOutlastsASave(t *testing.T) {
+	const size = 100 << 20
+	p := newProject(t)
+	p.write("package.json", manifest)
+	p.write("server.js", fmt.Sprintf(`require("http").createServer((request, answer) =>
+  answer.end(Buffer.alloc(request.url == "/file" ? %d : 0))).listen(process.env.PORT);`, size))
+	p.generate(1)
+	watcher := p.watch()
+	answer, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d/file", p.port))
+	p.must(err)
+	defer answer.Body.Close()
+	watcher.after(func() {
+		p.write("server.js", server(http.StatusOK, "new"))
+		pace := time.NewTicker(50 * time.Millisecond)
+		for range 100 {
+			<-pace.C
+			_, err := io.CopyN(io.Discard, answer.Body, size/100)
+			p.must(err)
+		}
+	}, savedLine)
+	p.wantPage("200 new")
 }

@@ -137,6 +137,7 @@ type connection struct {
 	remote                   netip.Addr
 	localPort                uint16
 	sent, received           uint32 // segments with data
+	queued                   uint32 // bytes that the peer has not taken yet
 	sinceSent, sinceReceived time.Duration
 }
 

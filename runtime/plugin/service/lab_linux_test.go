@@ -70,6 +70,7 @@ func TestWhichConnectionsAwaitAnAnswer(t *testing.T) {
 	}{
 		"check":          {connection{}, false, false},
 		"first request":  {connection{received: 1}, true, true},
+		"download":       {connection{sent: 9, received: 1, queued: 1 << 20}, true, true},
 		"stream":         {used(2, 9), false, false},
 		"pong":           {used(2, 2), false, false},
 		"second request": {used(9, 2), false, true},

@@ -29,8 +29,11 @@ func (c connection) unanswered(balanced bool, most time.Duration) bool {
 	if c.sent == 0 {
 		return c.received > 0
 	}
-	return !balanced && c.sinceReceived < most && c.sinceSent > c.sinceReceived+followTime
+	return c.downloads() || !balanced && c.sinceReceived < most && c.sinceSent > c.sinceReceived+followTime
 }
+
+// downloads reports whether the answer is larger than the client takes at once, unlike an event or a message.
+func (c connection) downloads() bool { return c.queued > 16<<10 }
 
 // isGateway reports whether a table of routes has an address as its default gateway (net/ipv4/fib_trie.c,
 // fib_route_seq_show). Connections through a published port come from there, so not from a balancer.
@@ -59,7 +62,7 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most
 		for _, c := range all {
 			switch i := slices.IndexFunc(open, func(o connection) bool { return o.id == c.id }); {
 			case i < 0:
-			case c.sent != open[i].sent: // the rest of the answer may follow
+			case c.sent != open[i].sent && !c.downloads(): // the rest of the answer may follow
 				sends := c.sinceSent < followTime && c.received == open[i].received
 				waits = waits || sends && time.Since(waitedAt) < requestTime
 			case c.sinceReceived >= most:

@@ -98,6 +98,7 @@ func parseConnection(data []byte) connection {
 	state, c := data[1], connection{
 		localPort: binary.BigEndian.Uint16(data[4:]), remotePort: binary.BigEndian.Uint16(data[6:]),
 		remote: addressAt(data, 24), id: binary.NativeEndian.Uint64(data[44:]), // idiag_cookie
+		queued: binary.NativeEndian.Uint32(data[60:]), // idiag_wqueue
 	}
 	// The offsets in struct tcp_info (linux/tcp.h, since 4.6).
 	const lastDataSent, lastDataRecv, dataSegsIn, dataSegsOut = 44, 52, 152, 156
