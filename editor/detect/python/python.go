@@ -84,7 +84,8 @@ func (p *project) stages() []detect.Stage {
 	builder := base
 	builder.Name, builder.Fallback = "build", append(slices.Clone(base.Fallback), "python3-dev")
 	builder.Steps = []detect.Step{compileLibrary, detect.Apt(build...), user, install}
-	base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, detect.CopyFrom("build", "/home/"+detect.AppUser, "/home/"+detect.AppUser)}
+	const home = "/home/" + detect.AppUser
+	base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, detect.CopyFrom("build", home, home)}
 	if p.installer.needsSource {
 		builder.Steps = append(builder.Steps, source)
 		base.Steps = append(base.Steps, detect.CopyFrom("build", detect.AppDir, "./"))
