@@ -92,8 +92,10 @@ func TestSeedsAreFixed(t *testing.T) {
 
 // A loop of its own has no limit, or no reason when it fails, or misses a short state.
 func TestOneWayToWait(t *testing.T) {
-	// The loads of these benchmarks have a rate: that of the console, and that of visitors.
-	paced := []string{"e2e/broker/crowd/readers_test.go", "e2e/saves/visitors_linux_test.go"}
+	// These loads have a rate: that of the console, of visitors, and of a download.
+	paced := []string{
+		"e2e/broker/crowd/readers_test.go", "e2e/saves/visitors_linux_test.go", "e2e/saves/download_linux_test.go",
+	}
 	for name, f := range testFiles(t) {
 		if imports(f, "testing/synctest") || path.Dir(name) == "internal/testing/wait" || slices.Contains(paced, name) {
 			continue
