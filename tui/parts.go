@@ -37,6 +37,7 @@ import (
 // display shows and focuses panes and overlays.
 type display interface {
 	push(l overlay.Overlay)
+	drop(l overlay.Overlay)
 	top() overlay.Overlay
 	focus(id string)
 	focusedID() string

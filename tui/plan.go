@@ -130,6 +130,8 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 // showPlan opens the dialog of a plan. After a conflict, it offers the ways to get a rollout.
 func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 	const frame, widest = 6, 110
+	rs.drop(rs.planDialog) // its plan is out of date
+	defer func() { rs.planDialog = rs.top() }()
 	d := r.Show(i18n.RawAll(pane.ServingTable(rs.look, p.Timeline, min(rs.layout.w-frame, widest))))
 	lines := planline.Texts(planline.Align(d.Lines, rs.look.SayPlain))
 	if d.Asks {

@@ -294,3 +294,13 @@ func TestRolloutInFrench(t *testing.T) {
 	p.Keys("w")
 	p.See(": échec du démarrage", "Entrée ouvrir la recette")
 }
+
+func TestNewerPlanReplacesTheQuestion(t *testing.T) {
+	p := sitWithService(t)
+	p.write("instances/main.instances", "instance of VM {\nname: vm;\n}\n")
+	p.See("Do this in the lab?")
+	p.write(webProgram, "1\n")
+	p.See("Do this in the lab?")
+	p.Keys("n")
+	p.Miss("Do this in the lab?")
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 	"github.com/roboconf/workbench/tui/consent"
 	"github.com/roboconf/workbench/tui/live"
+	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/pane/promote"
 	"github.com/roboconf/workbench/tui/session"
@@ -42,12 +43,13 @@ type runs struct {
 	request  *request         // nil unless the status line waits for its result
 	asked    *live.Question   // the last one of the server that was shown
 
-	rebuilt    present.Save // of the project, for the next reload
-	reloadDue  reloadCause  // of the reload that begins as soon as it can
-	reloadNote i18n.Text    // the last message about a reload that waits
-	released   releaseKey   // when the releases were read
-	reloading  *job         // the last reload
-	looks      int          // how often the destinations were asked for; only the last answer counts
+	rebuilt    present.Save    // of the project, for the next reload
+	reloadDue  reloadCause     // of the reload that begins as soon as it can
+	reloadNote i18n.Text       // the last message about a reload that waits
+	released   releaseKey      // when the releases were read
+	reloading  *job            // the last reload
+	planDialog overlay.Overlay // the last one; it may be closed
+	looks      int             // how often the destinations were asked for; only the last answer counts
 
 	deployedIn []Lab // where the application is known to be deployed
 }
