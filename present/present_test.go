@@ -64,6 +64,7 @@ func TestRollout(t *testing.T) {
 
 func TestReleaseChanges(t *testing.T) {
 	wantText(t, ReleaseChanges(api.Release{}, "lock"), "-")
+	wantText(t, ReleaseChanges(api.Release{Number: 2}, "lock"), "no file; secrets or settings")
 	wantText(t, ReleaseChanges(api.Release{Returns: 2}, "lock"), "back to release 2")
 	r := api.Release{Changes: []string{"a", "lock", "c"}, Changed: 5}
 	wantText(t, ReleaseChanges(r, "lock"), "a, images or their settings (+3)")

@@ -66,6 +66,8 @@ func ReleaseChanges(r api.Release, lockFile string) i18n.Text {
 	switch {
 	case r.Returns != 0:
 		return i18n.Textf("back to release %d", r.Returns)
+	case r.Number > 1 && len(changes) == 0:
+		return "no file; secrets or settings"
 	case r.Changed > most:
 		return i18n.Textf("%s (+%d)", i18n.Join(", ", changes[:min(most, len(changes))]...), r.Changed-most)
 	}

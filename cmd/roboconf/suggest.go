@@ -106,6 +106,8 @@ func flagError(cmd *cobra.Command, err error) error {
 	typed := missing.GetSpecifiedName()
 	if cmd.Name() == "up" && (typed == "at" || typed == "to") {
 		advice = "up runs on this host; for an environment, use roboconf push --to ENVIRONMENT"
+	} else if cmd.Name() == "exec" && len(cmd.Flags().Args()) > 1 {
+		advice = "if it is for the program, write -- before the program, as in: roboconf exec web -- ls -l"
 	} else if name := similarFlag(cmd, typed); name != "" {
 		advice = i18n.Textf("did you mean --%s?", name)
 	}

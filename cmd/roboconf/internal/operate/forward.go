@@ -26,7 +26,7 @@ and may be open only on the loopback address of the machine. After a restart or 
 connections go to the new process.
 
 INSTANCE is named as for roboconf exec. Without PORT it takes that of the instance, and prints the
-URL of a database. Without LOCAL it takes the same number here, or a free one if that is busy.`
+URL that it exports. Without LOCAL it takes the same number here, or a free one if that is busy.`
 
 // ForwardCommand returns roboconf forward.
 func ForwardCommand(s cli.Streams, h *reach.Host) *cobra.Command {
