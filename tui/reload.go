@@ -124,6 +124,7 @@ func (rs *runs) applySaved() {
 	switch lab := rs.lab; {
 	case !rs.inLocalLab():
 	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
+	case rs.liveReload() && rs.yields():
 	case rs.liveReload():
 		if rs.reloadDue = max(rs.reloadDue, reloadSaved); rs.reloadWaits() && !rs.message.Problem {
 			rs.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s", strings.Join(rs.unsaved(), ", "))
@@ -135,6 +136,19 @@ func (rs *runs) applySaved() {
 			return nil
 		})
 	}
+}
+
+// yields reports whether another process follows the saves of the lab, and says so.
+func (rs *runs) yields() bool {
+	saver, is := rs.lab.(live.Saver)
+	if !is {
+		return false
+	}
+	other := saver.Yields()
+	if other != "" && !rs.message.Problem {
+		rs.message = pane.Tell{Text: other}
+	}
+	return other != ""
 }
 
 // reloadIfDue begins the reload that was asked for. It replaces an earlier one, and waits for any other job and

@@ -3,6 +3,7 @@ package lab
 import (
 	"slices"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/tui/live"
@@ -12,6 +13,7 @@ import (
 type Saves interface {
 	Pause(bool)
 	FollowsSources() bool
+	Yields() i18n.Text
 	Migrate()
 	Close()
 }
@@ -49,3 +51,11 @@ func (r *Run) Migrate() {
 
 // FollowsSources implements live.Saver.
 func (r *Run) FollowsSources() bool { return r.session != nil && r.session.FollowsSources() }
+
+// Yields implements live.Saver.
+func (r *Run) Yields() i18n.Text {
+	if r.session == nil {
+		return ""
+	}
+	return r.session.Yields()
+}

@@ -78,6 +78,8 @@ type Saver interface {
 	FollowSaves(on bool) []present.Save
 	// FollowsSources reports whether that includes the sources of recipes.
 	FollowsSources() bool
+	// Yields says which other process follows the saves instead; "" if none does.
+	Yields() i18n.Text
 	// Migrate runs the jobs of the project again. The result is among the saves.
 	Migrate()
 }

@@ -36,7 +36,12 @@ func (b Build) Watch(ctx context.Context, c *client.Client, report func(present.
 		}
 	}
 	b.Progress = func(i18n.Text) {}
-	return saves.Start(ctx, b.request(nil).Project, routes, &lab{Build: b, c: c}, report)
+	q := b.request(nil)
+	session := saves.Start(ctx, q.Project, routes, &lab{Build: b, c: c}, report)
+	if root, err := deployment.Root(os.Getenv); err == nil { // the plan reports an error
+		session.TakeTurns(deployment.LockPath(root, q.Source, "") + ".watch")
+	}
+	return session
 }
 
 // lab is the saves.Lab of a deployment.

@@ -31,6 +31,7 @@ type Session struct {
 
 	paused, migrate atomic.Bool
 	recipes         atomic.Bool // see FollowsSources
+	claim           claim
 
 	mu       sync.Mutex
 	files    files
@@ -82,6 +83,7 @@ func (s *Session) Close() {
 	defer s.turn.Unlock()
 	s.changes.Close()
 	s.copier.close()
+	s.Pause(true)
 }
 
 func signal(c chan struct{}) {
@@ -93,7 +95,11 @@ func signal(c chan struct{}) {
 
 // Pause makes saves wait, or ends that.
 func (s *Session) Pause(paused bool) {
-	if s.paused.Swap(paused) && !paused {
+	if s.paused.Swap(paused) == paused {
+		return
+	}
+	s.Yields() // takes the turn, or gives it up
+	if !paused {
 		signal(s.saved)
 	}
 }
@@ -219,6 +225,12 @@ func (s *Session) next() *round {
 	}
 	p.migrate = s.migrate.Swap(false)
 	s.pending = pending{after: s.files.last}
+	if other := s.Yields(); other != "" && !p.migrate {
+		if !p.at.IsZero() {
+			s.report(present.Save{Note: other})
+		}
+		return nil
+	}
 	r := &round{pending: p, routes: s.routes, built: s.built, last: s.files.last, report: s.report}
 	r.since = func(save int, of *route.Route) []change {
 		s.mu.Lock()

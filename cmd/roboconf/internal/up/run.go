@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
@@ -47,6 +48,7 @@ type runner struct {
 	existed   bool        // it was deployed before this command
 	unapplied []i18n.Text // the changes of the files that the plan refuses
 
+	session  *saves.Session    // nil without live reload
 	rebuilds chan present.Save // of the project; nil without live reload
 
 	started *api.Status // of an environment in which everything has started; its address is printed last
@@ -355,6 +357,9 @@ func (u *runner) stay(ctx context.Context, looks <-chan watch.Look) error {
 		case _, open := <-looks:
 			if !open {
 				looks = nil
+				continue
+			}
+			if u.yields() {
 				continue
 			}
 			save = present.Save{At: time.Now(), Rebuild: true}

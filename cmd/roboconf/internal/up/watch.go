@@ -7,14 +7,12 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/projects"
-	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/internal/trust"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
-	"github.com/roboconf/workbench/runtime/sources"
 )
 
 // watchProject copies saved files into the containers, and passes those that need a build to stay.
@@ -34,25 +32,20 @@ func (u *runner) watchProject(ctx context.Context) (end func()) {
 		u.out.say(s.Line().MapRaw(sanitize.Plain))
 	})
 	session.Pause(false)
-	u.observer = session
+	u.observer, u.session = session, session
 	return session.Close
 }
 
-// modelScope leaves the sources of recipes to the session while that follows them.
-type modelScope struct {
-	*sources.Scope
-	session *saves.Session // may be nil
-}
-
-func (s modelScope) InSource(path string, created bool) bool {
-	return (s.session == nil || !s.session.FollowsSources()) && s.Scope.InSource(path, created)
-}
-
-// scope returns the files whose change always needs a plan.
-func (u *runner) scope(ctx context.Context, dir string) (modelScope, bool) {
-	scope, has := sources.ScopeWithoutImages(ctx, dir)
-	session, _ := u.observer.(*saves.Session)
-	return modelScope{scope, session}, has
+// yields reports whether another process follows the saves, and says so.
+func (u *runner) yields() bool {
+	if u.session == nil {
+		return false
+	}
+	other := u.session.Yields()
+	if other != "" {
+		u.out.say(other)
+	}
+	return other != ""
 }
 
 // sayReleased ends the lines of a save that needed a plan. It says nothing for the zero value.

@@ -1,0 +1,38 @@
+package up
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/runtime/sources"
+)
+
+// modelScope has the files whose change always needs a plan for the lab. It leaves the sources of recipes to the
+// session while that follows them.
+type modelScope struct {
+	*sources.Scope
+	dir     string
+	whole   bool           // the folder has only the model, and Scope is empty
+	session *saves.Session // may be nil
+}
+
+func (u *runner) scope(ctx context.Context, dir string) (modelScope, bool) {
+	scope, has := sources.ScopeWithoutImages(ctx, dir)
+	if !has {
+		scope = &sources.Scope{}
+	}
+	return modelScope{Scope: scope, dir: dir, whole: !has, session: u.session}, true
+}
+
+func (s modelScope) InSource(path string, created bool) bool {
+	return (s.session == nil || !s.session.FollowsSources()) && s.Scope.InSource(path, created)
+}
+
+func (s modelScope) InModel(path string, folder bool) bool {
+	name, _ := filepath.Rel(s.dir, path) // both are absolute
+	name = filepath.ToSlash(name)
+	ofEnvironments := config.IsEnvironmental(name) || config.IsEnvironmental(name+"/") // a file, or its folder
+	return !ofEnvironments && (s.whole || s.Scope.InModel(path, folder))
+}
