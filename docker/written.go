@@ -43,23 +43,43 @@ func (h *Handler) WrittenFiles(ctx context.Context, s target.Spec) (files []stri
 // movesFiles reports whether the image of a container asks for that. A container has the labels of its image.
 func (c inspected) movesFiles() bool { return c.Config.Labels[image.LabelKeepFiles] == "true" }
 
-// written returns the data below the folder of the image, and that folder. The engine lists no changes of volumes
-// (docker container diff).
-func (c inspected) written(ctx context.Context) (files []string, dir string, err error) {
+// written returns the data below the folder of the image and the paths of image.LabelWritable, and those roots. The
+// engine lists no changes of volumes (docker container diff).
+func (c inspected) written(ctx context.Context) (files, roots []string, err error) {
 	config, err := c.engine.Config(ctx, c.Image)
-	if err != nil || strings.Trim(config.Dir, "/") == "" {
-		return nil, "", err
+	for _, root := range append(strings.Split(c.Config.Labels[image.LabelWritable], ":"), config.Dir) {
+		if root = strings.TrimRight(root, "/"); root != "" {
+			roots = append(roots, root)
+		}
+	}
+	if err != nil || roots == nil {
+		return nil, nil, err
 	}
 	diff, err := c.engine.api.ContainerDiff(ctx, c.ID, client.ContainerDiffOptions{})
 	var mounts []string
 	for _, m := range c.Mounts {
 		mounts = append(mounts, m.Destination)
 	}
-	dir = strings.TrimSuffix(config.Dir, "/") + "/"
-	if files = dataAmong(diff.Changes, dir, mounts); err == nil && len(files) > 0 {
+	for _, root := range roots {
+		files = append(files, dataAmong(diff.Changes, root+"/", mounts)...)
+		if c.isChangedFile(ctx, diff.Changes, root) {
+			files = append(files, root)
+		}
+	}
+	if files = slices.Compact(slices.Sorted(slices.Values(files))); err == nil && len(files) > 0 {
 		files, err = c.withoutPatches(ctx, files)
 	}
-	return files, dir, err
+	return files, roots, err
+}
+
+// isChangedFile reports whether the program has changed the copy of a single mounted file.
+func (c inspected) isChangedFile(ctx context.Context, changes []container.FilesystemChange, name string) bool {
+	if c.Config.Labels[image.LabelWritable] == "" ||
+		!slices.ContainsFunc(changes, func(change container.FilesystemChange) bool { return change.Path == name }) {
+		return false
+	}
+	got, err := c.engine.api.ContainerStatPath(ctx, c.ID, client.ContainerStatPathOptions{Path: name})
+	return err == nil && got.Stat.Mode.IsRegular()
 }
 
 // withWrittenVolume calls a function with a container that mounts the volume, and never runs.
@@ -111,17 +131,20 @@ func (c inspected) store(ctx context.Context, name string, archive *io.SectionRe
 
 // withWritten calls a function with an archive of those data and the folders above them, if there are some.
 func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) error) error {
-	files, dir, err := c.written(ctx)
+	files, roots, err := c.written(ctx)
 	if err != nil || len(files) == 0 {
 		return err
 	}
 	wanted, tops := map[string]bool{}, []string{}
-	for _, file := range files {
-		for name := file; strings.HasPrefix(name, dir); name = path.Dir(name) {
-			if !wanted[name] && path.Dir(name)+"/" == dir {
-				tops = append(tops, name)
-			}
+	isInside := func(name string) bool {
+		return slices.ContainsFunc(roots, func(root string) bool { return strings.HasPrefix(name, root+"/") })
+	}
+	for _, name := range files {
+		for ; isInside(path.Dir(name)); name = path.Dir(name) {
 			wanted[name] = true
+		}
+		if !wanted[name] {
+			wanted[name], tops = true, append(tops, name)
 		}
 	}
 	return withTemporaryFile(func(out *os.File) error {
@@ -134,7 +157,7 @@ func (c inspected) withWritten(ctx context.Context, do func(*io.SectionReader) e
 				return err
 			}
 			err = filterArchive(archive, got.Content, func(head *tar.Header) (bool, error) {
-				head.Name = path.Join(dir, head.Name)
+				head.Name = path.Join(path.Dir(top), head.Name)
 				return wanted[head.Name] && head.Typeflag != tar.TypeLink, nil
 			})
 			if err = errors.Join(err, got.Content.Close()); err != nil {

@@ -53,7 +53,7 @@ func (g *Gateway) remove(ctx context.Context, q api.RemovalRequest, send func(ap
 		return err
 	}
 	result.Application, result.Environment = api.Application{Name: f.Name, Source: f.Source}, f.Environment
-	result.KeptVolumes, err = f.Volumes().Leave(ctx, q.Volumes)
+	result.KeptVolumes, err = f.Volumes().Saying(progress.Say).Leave(ctx, q.Volumes)
 	if q.Volumes {
 		err = errors.Join(err, f.ForgetPorts())
 	}

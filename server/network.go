@@ -58,12 +58,13 @@ func (d managed) remove(ctx context.Context, q api.RemovalRequest, send func(api
 		return err
 	}
 	removal := api.Removal{Application: api.Application{Name: f.Name, Source: f.Source}, Environment: f.Environment}
-	err := d.RequestDown(ctx, removalProgress(&removal, send))
+	progress := removalProgress(&removal, send)
+	err := d.RequestDown(ctx, progress)
 	switch _, there := d.Manager().App(d.Name); {
 	case err != nil:
 		return err
 	case !last:
-		removal.KeptVolumes, err = f.Volumes().Leave(ctx, q.Volumes)
+		removal.KeptVolumes, err = f.Volumes().Saying(progress.Say).Leave(ctx, q.Volumes)
 	case there:
 		return i18n.Errorf("machines may be left: ask an administrator to finish the removal on the host of the manager")
 	case f.Platform().Regional:

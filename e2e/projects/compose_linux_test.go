@@ -150,3 +150,35 @@ func TestDatabaseIsReplacedAndRenamed(t *testing.T) {
 	p.run("roboconf", "down")
 	p.expect(p.run("roboconf", "down", "--volumes"), "removed .*-data")
 }
+
+// The program notes each start beside its code, and in a folder for data.
+const mounting = `services:
+  web:
+    image: busybox
+    command: >
+      sh -c 'trap exit TERM; cat /site/page >>/site/starts; cat /site/page >>/data/starts;
+      httpd -f -p 8000 -h / & wait'
+    ports: ["127.0.0.1:${PORT}:8000"]
+    volumes: ["./site:/site", "./data:/data"]
+`
+
+func TestEnvironmentHasTheMountedFilesOfItsRelease(t *testing.T) {
+	t.Parallel()
+	p := newShop(t)
+	p.write("compose.yaml", strings.Replace(mounting, "${PORT}", fmt.Sprint(p.port), 1))
+	p.write("site/page", "1")
+	p.run("roboconf", "init")
+	p.run("roboconf", "env", "add", "staging", "--on", "docker")
+	t.Cleanup(func() { p.try("roboconf", "down", "--volumes", staging) })
+	p.expect(p.run("roboconf", "push", "--yes", staging), "gets a copy of site")
+	p.write("site/page", "22")
+	p.expect(p.get("/site/page"), "^1$")
+	p.run("roboconf", "push", "--upgrade", staging)
+	p.run("roboconf", "back", "--upgrade", staging)
+	p.expect(p.get("/site/starts")+" "+p.get("/data/starts"), "^1221 1221$")
+
+	p.replace("roboconf/.roboconf/environments/staging.properties", "mounts = copy", "")
+	plan, _ := p.try("roboconf", "push", "--plan", staging)
+	p.expect(plan, "staging mounts .* live")
+	p.expect(p.run("roboconf", "down", "--volumes", staging), "removed the volume .*project-data")
+}

@@ -17,8 +17,6 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-const staging = "--at=staging"
-
 const notesApp = `import os, flask, sqlalchemy
 app = flask.Flask(__name__)
 engine = sqlalchemy.create_engine(os.environ["DATABASE_URL"], pool_pre_ping=True)

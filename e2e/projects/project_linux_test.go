@@ -22,6 +22,8 @@ import (
 	"github.com/roboconf/workbench/internal/testing/testenv"
 )
 
+const staging = "--at=staging"
+
 // project is a copy of a folder of testdata, with a user who has a state of their own.
 type project struct {
 	t        testing.TB

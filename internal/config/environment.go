@@ -11,12 +11,16 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
+// MountsCopy is the value of KeyMounts with which a release has a copy of the mounted files of the project.
+const MountsCopy = "copy"
+
 // The keys of an environment that other files or the model must know. A dot and an element can follow KeyTarget.
 const (
 	KeyTarget     = "target"
 	KeyManager    = "manager"
 	KeyDisposable = "disposable"
 	KeyProtected  = "protected"
+	KeyMounts     = "mounts"
 	ExportPrefix  = "export."
 	BindPrefix    = "bind."
 

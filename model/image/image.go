@@ -19,6 +19,9 @@ const ModelFolder = "roboconf"
 // LabelKeepFiles is the label of an image whose program keeps the files that it wrote when its machine is replaced.
 const LabelKeepFiles = "roboconf.keep-files"
 
+// LabelWritable lists the paths that count for LabelKeepFiles besides the folder of the image, separated by colons.
+const LabelWritable = "roboconf.writable"
+
 // The keys that name the image. Those that end with a dot are followed by a name.
 const (
 	KeyImage        = "image"

@@ -55,6 +55,8 @@ type Request struct {
 	Cache string
 	// SeesFiles reports whether a container of an image can mount a path; nil if it always can.
 	SeesFiles func(ctx context.Context, path, image string) (bool, error)
+	// CopiesMounts means that no path of the project is mounted, even if the engine sees it.
+	CopiesMounts bool
 	// Seal encrypts a value, see secret.Store.Seal.
 	Seal func(value string) (string, error)
 	// Allow returns an error unless builds may use this host in these ways.

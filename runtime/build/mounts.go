@@ -30,25 +30,29 @@ const emptyFolder = ".roboconf-empty"
 type mountLayer struct {
 	files  map[string]gitfiles.File // by their names in the work tree
 	copies [][2]string              // source and target, outer folders first
-	hidden []string                 // folders whose content a mount would hide
+	hidden []string                 // what a mount would hide, and the databases of the lab
+	kept   []string                 // the copies in which written files outlive the container
 }
 
-// replaceMounts copies the mounted files of the project into the images, if the engine does not see them.
+// replaceMounts copies the mounted files of the project into the images, on request or if the engine does not see them.
 func (p *project) replaceMounts(ctx context.Context, e Engine) error {
 	mounting := slices.DeleteFunc(p.sorted(), func(c *component) bool { return c.projectMounts() == nil })
-	if len(mounting) == 0 || p.SeesFiles == nil {
+	if len(mounting) == 0 || p.SeesFiles == nil && !p.CopiesMounts {
 		return nil
 	}
-	first := mounting[0] // a file is asked for, because docker run -v leaves empty folders on such an engine
-	if sees, err := p.SeesFiles(ctx, filepath.Join(p.Source, first.spec.File), first.config.ID); sees || err != nil {
-		return err
+	if !p.CopiesMounts {
+		first := mounting[0] // a file is asked for, because docker run -v leaves empty folders on such an engine
+		sees, err := p.SeesFiles(ctx, filepath.Join(p.Source, first.spec.File), first.config.ID)
+		if sees || err != nil {
+			return err
+		}
 	}
 	files, err := gitfiles.Query{Dir: p.tree, Also: p.Source}.Files(ctx)
 	if err != nil {
 		return err
 	}
 	for _, c := range mounting {
-		layer := c.planLayer(files)
+		layer := c.planLayer(ctx, files)
 		if err := p.err(); err != nil {
 			return err
 		}
@@ -85,25 +89,31 @@ func hasContent(f gitfiles.File) bool {
 }
 
 // planLayer turns each mount of the project into a copy or a volume, and says so in the plan.
-func (c *component) planLayer(all []gitfiles.File) mountLayer {
+func (c *component) planLayer(ctx context.Context, all []gitfiles.File) mountLayer {
 	layer := mountLayer{files: map[string]gitfiles.File{}}
 	c.copied = map[string]bool{}
 	for _, v := range c.projectMounts() {
 		name, _ := filepath.Rel(c.tree, v.Source) // it is below
 		key, files := model.DockerMountPrefix+v.Target, c.filesAt(v.Source, all)
+		ownData := c.CopiesMounts && !v.ReadOnly
+		if ownData {
+			files = slices.DeleteFunc(files, isLabDatabase)
+		}
 		info, err := os.Stat(v.Source)
 		switch isFile := err == nil && !info.IsDir(); {
+		case isFile && len(files) == 0 && c.CopiesMounts:
+			c.fail(image.KeyVolumes, "a release gets no copy of %s, because git lacks it; "+
+				"mount a folder for data, or pass the file with a key file.PATH", c.shown(v.Source))
 		case isFile && len(files) == 0:
 			c.fail(image.KeyVolumes, "the engine does not see %s, and it is not copied because git lacks it; "+
 				"share the project with the engine, or pass the file with a key file.PATH", c.shown(v.Source))
-		case !isFile && !slices.ContainsFunc(files, hasContent):
+		case !isFile && (!slices.ContainsFunc(files, hasContent) || c.CopiesMounts && c.isLabData(v.Source, files)):
 			c.copied[v.Target] = false
 			volume := "project-" + slug(name)
 			_, rest, _ := strings.Cut(c.container[key], ":")
 			c.container[key], c.named = volume+":"+rest, append(c.named, v.Target)
 			layer.copies = append(layer.copies, [2]string{emptyFolder, v.Target})
-			c.notes = append(c.notes, fmt.Sprintf(
-				"the engine does not see %s, which git lacks: the volume %s replaces it", c.shown(v.Source), volume))
+			c.notes = append(c.notes, c.volumeNote(v, volume))
 		default:
 			delete(c.container, key)
 			c.copied[v.Target] = true
@@ -115,21 +125,40 @@ func (c *component) planLayer(all []gitfiles.File) mountLayer {
 			if !isFile && !c.built && !slices.ContainsFunc(c.folders, func(f string) bool { return isBelow(v.Target, f) }) {
 				layer.hidden = append(layer.hidden, v.Target)
 			}
+			if ownData {
+				c.keepWritten(&layer, v)
+				layer.hidden = append(layer.hidden, c.builtInDatabases(ctx, v, all)...)
+			}
 			c.notes = append(c.notes, c.copyNote(v))
 		}
 	}
 	return layer
 }
 
+// volumeNote says that a volume replaces a mount.
+func (c *component) volumeNote(v image.Volume, volume string) string {
+	source := c.shown(v.Source)
+	if c.CopiesMounts {
+		return fmt.Sprintf("git lacks %s: the volume %s replaces it, and starts empty", source, volume)
+	}
+	return fmt.Sprintf("the engine does not see %s, which git lacks: the volume %s replaces it", source, volume)
+}
+
 // copyNote says how a copy differs from a mount.
 func (c *component) copyNote(v image.Volume) string {
 	source := c.shown(v.Source)
 	for _, folder := range slices.Concat(c.named, c.folders, c.config.Volumes) {
-		if isBelow(folder, v.Target) {
+		if isBelow(folder, v.Target) && c.CopiesMounts {
+			return template.WarningMark + fmt.Sprintf(
+				"%s gets a copy of %s, and the volume at %s keeps its first version", c.name, source, folder)
+		} else if isBelow(folder, v.Target) {
 			return template.WarningMark + fmt.Sprintf(
 				"the engine does not see %s: %s gets a copy, and the volume at %s keeps its first version",
 				source, c.name, folder)
 		}
+	}
+	if c.CopiesMounts {
+		return fmt.Sprintf("%s gets a copy of %s as of this release", c.name, source)
 	}
 	if v.ReadOnly {
 		return fmt.Sprintf("the engine does not see %s: %s gets a copy of the files that git sees", source, c.name)
@@ -153,6 +182,10 @@ func (l mountLayer) dockerfile(from, user string) string {
 	}
 	for _, c := range l.copies {
 		text += "COPY --chown=" + user + " " + list(word(pattern(c[0])), word(c[1]))
+	}
+	if l.kept != nil {
+		quoted := strings.NewReplacer(`\`, `\\`, `$`, `\$`, `"`, `\"`).Replace(strings.Join(l.kept, ":"))
+		text += "LABEL " + image.LabelKeepFiles + "=true " + image.LabelWritable + `="` + quoted + "\"\n"
 	}
 	return text
 }

@@ -55,3 +55,19 @@ func TestAnIgnoredFileIsNotCopiedIntoAnImage(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAReleaseHasTheMountedCodeAndNoDataOfTheLab(t *testing.T) {
+	recipes := texts{"web": "image = a\nvolumes = ./src:/app, ./uploads:/up, ./pg:/pg"}
+	f := newFixture(t, recipes, texts{"src/a.py": "a", "src/db.sqlite3": "lab", "uploads/a.png": "lab", "pg/1": "lab"})
+	f.Environment, f.CopiesMounts, f.engine.config.Volumes = "prod", true, []string{"/pg"}
+	f.engine.inspect = func(b docker.Build) {
+		names, _ := fs.Glob(os.DirFS(b.Context), "*/*")
+		same(t, "the files", names, []string{"src/a.py"})
+		_, labels, _ := strings.Cut(b.Text, "LABEL ")
+		same(t, "the labels", labels, "roboconf.keep-files=true roboconf.writable=\"/app\"\n")
+	}
+	web := f.lock().Components["web"]
+	for target, want := range (texts{"/app": "", "/up": "project-uploads:/up", "/pg": "project-pg:/pg"}) {
+		same(t, target, web.Properties[model.DockerMountPrefix+target], want)
+	}
+}

@@ -114,7 +114,7 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 				"use the lab with a container engine, Swarm or Kubernetes", s.File, s.Lines[key], key, component))
 		}
 	}
-	ignored, unseen := map[string]bool{}, map[string]bool{}
+	ignored, unseen, live := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	replacer, _ := where.(platform.Replacer)
 	for m := range platform.Machines(t.App) {
 		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
@@ -123,11 +123,18 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 				ignored[key] = true
 			}
 		}
-		for _, path := range platform.HostPaths(properties) {
+		for key, path := range platform.HostPaths(properties) {
 			if replacer != nil && (!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(f.Dir), f.Source, f.Environment))) {
 				unseen[path] = true
+			} else if replacer != nil && f.Environment != "" && outsideProject(properties, f.Source)[key] == "" {
+				live[path] = true
 			}
 		}
+	}
+	if len(live) > 0 && len(t.Images) > 0 {
+		c.Notes = append(c.Notes, planline.Warningf("%s mounts %s live: a save changes it without a push, back does "+
+			"not restore it, and the lab shares it; for a copy in each release, write mounts = copy in %s",
+			f.Environment, api.Few(slices.Sorted(maps.Keys(live))), config.Path(config.Environments, f.Environment)))
 	}
 	if len(ignored) > 0 {
 		c.Notes = append(c.Notes, planline.Notef("warning: these machines are no containers, and ignore %s",

@@ -28,6 +28,7 @@ type written struct {
 func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Plan, files release.Choice) []planline.Line {
 	images, disposable := map[string]written{}, f.disposable(files)
 	c.losses = map[int]i18n.Text{}
+	var notes []planline.Line
 	for _, step := range c.Diff.Steps {
 		if step.Kind != plan.Undeploy || !step.Destroy { // no other step removes a disk or runs an undeploy recipe
 			continue
@@ -38,8 +39,16 @@ func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Pla
 			images[step.Path] = writtenBy(ctx, where, spec)
 		}
 		i := model.Find(c.Before.Instances, step.Path)
+		var left []string
+		if f.Environment != "" && slices.Contains(c.Diff.Machines, step.Path) {
+			left = c.leftBy(step.Path, platform.LeftHostPaths)
+		}
 		switch w, isImage := images[step.Path]; {
 		case st.Surge, i != nil && isDisposable(c.Before.Graph, i, disposable):
+		case len(left) > 0:
+			c.losses[step.Number] = i18n.Textf("it no longer mounts %s", api.Few(left))
+			notes = append(notes, planline.Warningf(
+				"%s no longer mounts %s; the data there stay on this host, and are not moved", step.Path, api.Few(left)))
 		case isImage && i != nil && len(i.Children) == 1 && len(i.Children[0].Children) == 0:
 			c.losses[step.Number] = c.imageLoss(step.Path, w)
 		case st.Machine:
@@ -48,7 +57,7 @@ func (f *Record) findLosses(ctx context.Context, where platform.Provider, c *Pla
 			c.losses[step.Number] = "undeploying it may delete its data"
 		}
 	}
-	return append(writtenNotes(c.Diff.Machines, images), c.findMoves(disposable)...)
+	return slices.Concat(notes, writtenNotes(c.Diff.Machines, images), c.findMoves(disposable))
 }
 
 // findMoves marks the restarts after which instances may use other data than before, and returns a note for each.
@@ -139,11 +148,14 @@ func (c Plan) imageLoss(path string, w written) i18n.Text {
 }
 
 // leftVolumes returns the volumes of a replaced machine that the next one does not mount.
-func (c Plan) leftVolumes(path string) []string {
+func (c Plan) leftVolumes(path string) []string { return c.leftBy(path, platform.LeftVolumes) }
+
+// leftBy compares the properties of a machine with those of the next one; nil if there is none.
+func (c Plan) leftBy(path string, left func(has, wanted map[string]string) []string) []string {
 	for m := range platform.Machines(c.named.App) {
 		if m.Path == path {
 			wanted, _ := platform.Described(c.named.App.Graph, m, c.named.Targets)
-			return platform.LeftVolumes(c.Before.Requested[path], wanted)
+			return left(c.Before.Requested[path], wanted)
 		}
 	}
 	return nil

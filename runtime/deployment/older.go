@@ -14,6 +14,9 @@ var (
 	builtOnFallback = regexp.MustCompile(`^(.+) is built on (.+) in place of (\S+), because no registry answers$`)
 	builtOn         = regexp.MustCompile(`^(.+) is built on (\S+)$`)
 	unseenVolume    = regexp.MustCompile(`^the engine does not see (.+), which git lacks: the volume (\S+) replaces it$`)
+	releaseVolume   = regexp.MustCompile(`^git lacks (.+): the volume (\S+) replaces it, and starts empty$`)
+	releaseCopy     = regexp.MustCompile(`^(.+) gets a copy of (.+) as of this release$`)
+	firstCopy       = regexp.MustCompile(`^! (.+) gets a copy of (.+), and the volume at (.+) keeps its first version$`)
 	unseenCopy      = regexp.MustCompile(`^(! )?the engine does not see (.+): (.+) gets a copy(?: of|, and .* at (.+) keeps)`)
 )
 
@@ -25,6 +28,13 @@ func templateNotes(t *template.Template) (notes []planline.Line) {
 			line = copyLine(m[1] != "", m[2], m[3], m[4])
 		} else if m := unseenVolume.FindStringSubmatch(note); m != nil {
 			line = planline.Notef("the engine does not see %s, which git lacks: the volume %s replaces it", m[1], m[2])
+		} else if m := releaseVolume.FindStringSubmatch(note); m != nil {
+			line = planline.Notef("git lacks %s: the volume %s replaces it, and starts empty", m[1], m[2])
+		} else if m := releaseCopy.FindStringSubmatch(note); m != nil {
+			line = planline.Notef("%s gets a copy of %s as of this release", m[1], m[2])
+		} else if m := firstCopy.FindStringSubmatch(note); m != nil {
+			line = planline.Warningf("%s gets a copy of %s, and the volume at %s keeps its first version",
+				m[1], m[2], m[3])
 		} else if strings.HasPrefix(note, template.WarningMark) {
 			line.Kind = planline.Warning
 		} else if m := builtOnFallback.FindStringSubmatch(note); m != nil {

@@ -65,7 +65,7 @@ const (
 // or other targets.
 var settingLines = map[string]i18n.Text{
 	"mail": appliesToMessages, "email": appliesToMessages, "webhook": appliesToMessages, "alarm": appliesToMessages,
-	"autonomic": appliesToRules, "expired": appliesAtExpiry,
+	"autonomic": appliesToRules, "expired": appliesAtExpiry, config.KeyMounts: appliesNow,
 	config.KeyManager: appliesToManager, config.KeyProtected: appliesNow, config.KeyDisposable: appliesNow,
 }
 

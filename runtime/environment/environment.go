@@ -40,7 +40,8 @@ type Environment struct {
 	Web       Web
 	files     map[string]string // names of the targets, by element
 	changes   Changes
-	invalid   error // the severe findings of its files, see Open
+	mounts    string // see config.KeyMounts
+	invalid   error  // the severe findings of its files, see Open
 }
 
 // cloudPort is where a manager on another host serves machines of clouds.
@@ -75,7 +76,7 @@ func Open(dir, name string) (Environment, error) {
 			return e, i18n.Errorf("read %s: %w", file.Name, err)
 		}
 	}
-	e.files, e.changes = file.Targets, changesIn(file)
+	e.files, e.changes, e.mounts = file.Targets, changesIn(file), file.Map[config.KeyMounts]
 	e.Programs, e.Protected = file.Map["manager.programs"], isProtected(file)
 	e.Web = webOf(file.Map, e.Manager)
 	e.invalid = errors.Join(properties.Err(file.Problems), e.readTargets(dir, file.Map[target.Expires]))
@@ -98,6 +99,12 @@ func Open(dir, name string) (Environment, error) {
 		delete(e.Target, target.Expired)
 	}
 	return e, nil
+}
+
+// CopiesMounts reports whether releases have a copy of the mounted files of the project. A cluster refuses mounts,
+// because it cannot keep what programs write to a copy.
+func (e Environment) CopiesMounts() bool {
+	return strings.EqualFold(e.mounts, config.MountsCopy) && strings.EqualFold(e.Target["handler"], "docker")
 }
 
 // readTargets adds the properties of the targets. expires is for those that have no time of their own.
@@ -204,6 +211,9 @@ func (e Environment) Hand(dir string, change func(name string, keys map[string]s
 	}
 	if e.Protected {
 		keys[config.KeyProtected] = "true"
+	}
+	if e.mounts != "" {
+		keys[config.KeyMounts] = e.mounts
 	}
 	e.Web.addTo(keys)
 	e.changes.addTo(keys)

@@ -95,6 +95,18 @@ func LeftVolumes(has, wanted map[string]string) []string {
 	return slices.DeleteFunc(volumesOf(has), func(item string) bool { return slices.Contains(kept, item) })
 }
 
+// LeftHostPaths returns the paths of the host that a machine can write to, and that the next one does not mount.
+func LeftHostPaths(has, wanted map[string]string) (left []string) {
+	kept := slices.Collect(maps.Values(HostPaths(wanted)))
+	for key, path := range HostPaths(has) {
+		if v, _ := image.ParseVolume(has[key]); !v.ReadOnly && !slices.Contains(kept, path) {
+			left = append(left, path)
+		}
+	}
+	slices.Sort(left)
+	return slices.Compact(left)
+}
+
 // volumesOf returns the volumes of a machine and the shared ones that it mounts, sorted.
 func volumesOf(properties map[string]string) []string {
 	properties = ModelKeys(properties)

@@ -74,3 +74,11 @@ func TestOnlyAnotherDebianReplacesAMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestLeftHostPaths(t *testing.T) {
+	has := map[string]string{"docker.mount./a": "/aa:/a", "docker.mount./b": "/bb:/b:ro", "docker.mount./c": "/cc:/c"}
+	wanted := map[string]string{"docker.mount./a": "project-aa:/a", "docker.mount./d": "/cc:/d"}
+	if got := strings.Join(LeftHostPaths(has, wanted), " "); got != "/aa" {
+		t.Errorf("left: %s", got)
+	}
+}

@@ -177,6 +177,10 @@ var Environment = []Key{
 		Name: "disposable", Type: List, Example: "COMPONENT",
 		Does: "Components whose data never matter, separated by commas. `--upgrade` may remove and replace them.",
 	},
+	{
+		Name: "mounts", Default: "live", Example: "copy", Values: []string{"copy", "live"},
+		Does: "On a container engine: whether each release has a copy of the mounted files of the project.",
+	},
 	{Name: "manager.programs", Type: Path, Example: "FOLDER", Does: "A folder with `roboconf` and `roboconf-agent` for the host of the manager, if that has another system or processor than this one."},
 	{
 		Name: "manager.listen", Type: HostPort, Example: "0.0.0.0:8181",

@@ -126,12 +126,16 @@ func TestSecretsGoWithTheLastData(t *testing.T) {
 	} {
 		p := &fakePlatform{fails: c.fails}
 		disk := NewCloudVolume(api.Volume{Deployment: c.owner}, func(context.Context) error { return p.step("disk") })
+		said := 0
 		_, err := Volumes{
 			App: "shop", HostsStay: c.hosts,
 			Engine:        func() (platform.VolumeStore, func()) { return p, p.Close },
 			Clouds:        func(context.Context) ([]CloudVolume, error) { return []CloudVolume{disk}, c.unknown },
 			RemoveSecrets: func(string) error { return p.step("secrets") },
-		}.Leave(t.Context(), !c.keep)
+		}.Saying(func(i18n.Text) { said++ }).Leave(t.Context(), !c.keep)
+		if said != len(strings.Fields(strings.TrimSuffix(c.removed, "secrets"))) {
+			t.Errorf("%s: %d volumes are named", name, said)
+		}
 		if strings.Join(p.removed, " ") != c.removed || (err != nil) != (c.fails != "" || c.unknown != nil) {
 			t.Errorf("%s: removed %v: %v", name, p.removed, err)
 		}

@@ -51,6 +51,22 @@ type Volumes struct {
 	Engine        func() (store platform.VolumeStore, release func())
 	Clouds        func(context.Context) ([]CloudVolume, error)
 	RemoveSecrets func(app string) error
+
+	say func(i18n.Text) // may be nil
+}
+
+// Saying returns volumes that name each one that is removed.
+func (s Volumes) Saying(say func(i18n.Text)) Volumes {
+	s.say = say
+	return s
+}
+
+// report names a volume unless its removal has failed, and returns that error.
+func (s Volumes) report(name string, err error) error {
+	if err == nil && s.say != nil {
+		s.say(i18n.Textf("removed the volume %s", name))
+	}
+	return err
 }
 
 // Leave removes the volumes of an application that was removed, or says which stay.
@@ -68,7 +84,7 @@ func (s Volumes) Leave(ctx context.Context, remove bool) (api.KeptVolumes, error
 	}
 	for _, v := range inClouds {
 		if remove && v.Deployment == s.Domain {
-			failed := v.Remove(ctx)
+			failed := s.report(v.Name, v.Remove(ctx))
 			if err = errors.Join(err, failed); failed == nil {
 				continue
 			}
@@ -95,7 +111,7 @@ func (s Volumes) leaveEngineVolumes(ctx context.Context, remove bool) (kept int,
 		return len(all), err
 	}
 	for _, v := range all {
-		err = errors.Join(err, store.RemoveVolume(ctx, v.Name))
+		err = errors.Join(err, s.report(v.Name, store.RemoveVolume(ctx, v.Name)))
 	}
 	return 0, err
 }

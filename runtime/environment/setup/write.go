@@ -163,6 +163,10 @@ func (a Application) environmentText(d Draft, targetName string) string {
 	t.comment("Deploy with: roboconf push --to %s", d.Value(TopicName))
 	t.comment("The machines come from %s.", config.Path(config.Targets, targetName))
 	t.set(config.KeyTarget, targetName)
+	if d.Kind.Handler == "docker" {
+		t.comment("Each release has a copy of the mounted files of the project, and data stay apart from the lab.")
+		t.set(config.KeyMounts, config.MountsCopy)
+	}
 	if end := d.Value(TopicExpires); !isNever(end) {
 		t.section("The machines are removed after this time, from the first push on. Delete both lines to keep them.")
 		t.set(target.Expires, end)

@@ -72,8 +72,10 @@ func (b Build) Run(ctx context.Context, t *template.Template) error {
 	q := b.request(t)
 	file := deployment.LockPath(root, q.Source, b.Environment)
 	q.Mirrors, q.Cache = mirrors.ThisHost(), filepath.Dir(file)
-	if b.Environment == "" { // an environment refuses such mounts, because what programs write to a copy is lost
+	if b.Environment == "" {
 		q.SeesFiles = e.Sees
+	} else if to, err := environment.Read(b.Dir, b.Environment); err == nil { // engines has reported errors
+		q.CopiesMounts = to.CopiesMounts()
 	}
 	lock, err := build.Run(ctx, &docker.Builder{Engine: e}, q)
 	if err == nil {

@@ -1,0 +1,70 @@
+package build
+
+import (
+	"context"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/model/image"
+)
+
+// The lab writes its data into mounted folders, and git does not always ignore them. A release must not get them.
+var (
+	// The endings after the dash are in "Temporary Files Used By SQLite".
+	databaseFile = regexp.MustCompile(`\.(sqlite3?|db)(-wal|-shm|-journal)?$`)
+	dataFolder   = regexp.MustCompile(`(data|uploads?|media|storage|logs?)$`)
+)
+
+func isLabDatabase(f gitfiles.File) bool { return !f.Tracked && databaseFile.MatchString(f.Name) }
+
+// isLabData reports whether a folder with some files has data of the lab. All that mount it get the same answer.
+func (p *project) isLabData(source string, files []gitfiles.File) bool {
+	isOfProject := func(f gitfiles.File) bool { return f.Tracked && hasContent(f) || sourceFile.MatchString(f.Name) }
+	if source == p.Project || slices.ContainsFunc(files, isOfProject) {
+		return false
+	}
+	for _, c := range p.sorted() {
+		for _, v := range c.binds {
+			forData := dataFolder.MatchString(source) || c.isImageVolume(v.Target)
+			if forData && !v.ReadOnly && realPath(v.Source) == source {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (c *component) isImageVolume(target string) bool {
+	return slices.ContainsFunc(c.config.Volumes, func(folder string) bool { return path.Join("/", folder) == target })
+}
+
+// keepWritten makes what the program writes to a copy outlive its container.
+func (c *component) keepWritten(l *mountLayer, v image.Volume) {
+	if c.isImageVolume(v.Target) { // the engine lists no changes there
+		c.folders = append(c.folders, v.Target)
+	} else {
+		l.kept = append(l.kept, v.Target)
+	}
+}
+
+// builtInDatabases returns where a Dockerfile may have put databases of the lab, below the target of a mount.
+func (c *component) builtInDatabases(ctx context.Context, v image.Volume, all []gitfiles.File) (list []string) {
+	if !c.built {
+		return nil
+	}
+	names := ignoredByGit(ctx, v.Source)
+	for _, f := range c.filesAt(v.Source, all) {
+		if name, err := filepath.Rel(v.Source, filepath.Join(c.tree, f.Name)); err == nil && !f.Tracked {
+			names = append(names, filepath.ToSlash(name))
+		}
+	}
+	for _, name := range names {
+		if databaseFile.MatchString(name) {
+			list = append(list, path.Join(v.Target, name))
+		}
+	}
+	return list
+}
