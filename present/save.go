@@ -19,13 +19,14 @@ const (
 	Restarted
 	Copied
 	Mounted
+	Left
 	Waits
 	saveResults
 )
 
 var saveWords = [saveResults]i18n.Text{
 	Ran: "[[save]]ran %s", Compiled: "compiled and restarted %s", Restarted: "[[save]]restarted %s", Copied: "copied to %s",
-	Mounted: "mounted in %s", Waits: "will reach %s at the next start",
+	Mounted: "mounted in %s", Left: "left to the reloader of %s", Waits: "will reach %s at the next start",
 }
 
 // Save is what happened to saved files in a lab.
@@ -84,6 +85,8 @@ func (s Save) result() i18n.Text {
 		return i18n.Join("; ", s.Problems...)
 	case len(s.Problems) > 0, len(parts) == 1 && len(s.Results[Waits]) > 0:
 		return s.timed(i18n.Join("; ", slices.Concat(s.Problems, parts)...))
+	case len(s.Results[Left]) > 0: // nobody knows when that ends
+		return s.of(i18n.Join(", ", parts...))
 	case len(parts) > 0:
 		return s.of(i18n.Textf("%s in %.2f s", i18n.Join(", ", parts...), s.Took.Seconds()))
 	case s.Migration:
@@ -98,6 +101,12 @@ func (s Save) Released(now time.Time, started bool) i18n.Text {
 		return s.timed("it does not run")
 	}
 	return s.of(i18n.Textf("released in %.2f s", s.Took.Seconds()))
+}
+
+// Refused returns the line for a save that did not get as far as a release.
+func (s Save) Refused(now time.Time, result i18n.Text) i18n.Text {
+	s.Took = now.Sub(s.At)
+	return s.timed(result)
 }
 
 func (s Save) timed(what i18n.Text) i18n.Text {

@@ -104,6 +104,8 @@ func (o InitOptions) check(app *compose.Application) error {
 	built := app.Language != "" || slices.ContainsFunc(app.Sources, compose.IsDockerfile)
 	balancer, _ := compose.ParseBalancer(o.Balancer) // the baseline has checked it
 	switch {
+	case balancer != compose.NoBalancer && balancer != app.Balancer && !built:
+		return i18n.Errorf("--balancer is not for the services of %s", app.Sources[0])
 	case balancer != compose.NoBalancer && balancer != app.Balancer:
 		return i18n.Errorf("--balancer is for a program with one HTTP port, and %s describes none", app.Sources[0])
 	case o.Port != 0 && !built:

@@ -40,6 +40,7 @@ type component struct {
 
 	binds  []image.Volume // its mounts of this host, with absolute paths
 	rules  []route.Rule
+	ports  []uint16 // those of the container that it publishes
 	inputs []string // the files of variables and the like that it reads, or would if they existed
 
 	reads, buildReads []string          // see model.DockerReads

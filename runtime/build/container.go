@@ -68,7 +68,7 @@ func (c *component) readPorts() {
 		}
 		for _, item := range items {
 			if p, _ := model.ParsePublishedPort(item); p.Protocol == "tcp" { // ParsePorts has checked it
-				c.program.Ports = append(c.program.Ports, p.Machine)
+				c.program.Ports, c.ports = append(c.program.Ports, p.Machine), append(c.ports, p.Machine)
 			}
 			if !slices.Contains(all, item) {
 				all = append(all, item)

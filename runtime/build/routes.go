@@ -52,6 +52,7 @@ func (p *project) routes() (list []*route.Route) {
 		}
 		c.routeBuild(r)
 		c.routeProgram(r)
+		r.Direct = len(c.ports) > 0 && (c.program.Web == nil || slices.Contains(c.ports, c.program.Web.Port))
 		list = append(list, r)
 	}
 	return list

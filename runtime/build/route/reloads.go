@@ -14,6 +14,8 @@ const (
 	Nothing    Reloads = iota
 	Python             // its modules, but maybe not templates
 	JavaScript         // the same
+	Django             // its modules, templates and static files
+	Jinja              // the same, for Flask and FastAPI
 	Pages              // all but its configuration
 	Everything
 )
@@ -27,12 +29,17 @@ var (
 			`nodemon .*-(w|i|-watch|-ignore) `), Nothing},
 		{regexp.MustCompile(`(^|[ /])(vite|air|(next|nuxt|astro) dev|react-scripts start|webpack-dev-server|` +
 			`(ng|webpack|vue-cli-service) serve)( |$)`), Everything},
-		{regexp.MustCompile(`manage\.py runserver|(corn|flask) .*--reload( |$)|flask .*--debug( |$)|fastapi dev`), Python},
+		// django/template/autoreload.py resets the loaders, but only under runserver.
+		{regexp.MustCompile(`(manage\.py|django-admin|-m django) runserver`), Django},
+		// auto_reload of Jinja is on in starlette/templating.py, and follows debug in flask/app.py.
+		{regexp.MustCompile(`flask .*--debug( |$)|fastapi dev`), Jinja},
+		{regexp.MustCompile(`(corn|flask) .*--reload( |$)`), Python},
 		{regexp.MustCompile(`(^|[ /])(nodemon|ts-node-dev|tsx watch|(node|nest) .*--watch)( |$)`), JavaScript},
 		{regexp.MustCompile(`^(\S*entrypoint\S* )?(nginx|php-fpm|(apache2|httpd)-foreground)( |$)`), Pages},
 	}
 	runsScript    = regexp.MustCompile(`(?:^| )(?:p?npm|yarn)(?: run)? ([\w:-]+)`)
 	script        = regexp.MustCompile(`\.[cm]?[jt]s$`)
+	page          = regexp.MustCompile(`(^|/)(templates|static)/`)
 	configuration = regexp.MustCompile(`\.(conf|ini|template|sh)$`)
 )
 
@@ -57,10 +64,17 @@ func (r Reloads) covers(name string) bool {
 	switch r {
 	case Python:
 		return strings.HasSuffix(name, ".py")
+	case Django, Jinja:
+		return Python.covers(name) || page.MatchString(name)
 	case JavaScript:
 		return script.MatchString(name)
 	case Pages:
 		return !configuration.MatchString(name)
 	}
 	return r == Everything
+}
+
+// later reports whether the program takes a file by itself, at a time that nobody else knows.
+func (r Reloads) later(name string) bool {
+	return r != Pages && r.covers(name) && !aboutProject.MatchString(name)
 }

@@ -28,6 +28,8 @@ type Route struct {
 	Shared []string
 	// Recipe is set if machines have the files of Context in a recipe, not in an image. Places are relative then.
 	Recipe *Recipe
+	// Direct means that it publishes its port itself, not through a balancer.
+	Direct bool
 	// Image and Reloads are known after a build.
 	Image   string
 	Reloads Reloads
@@ -69,6 +71,7 @@ type Effect struct {
 	Mounted  bool               // the container has the file already
 	Compiled []dockerfile.Place // see dockerfile.Fate
 	Restart  bool               // of a program that is no job
+	Left     bool               // to the program, which reloads by itself
 	Migrate  bool               // a job runs again
 	Exec     []string           // runs in the container after the copy
 }
@@ -88,6 +91,9 @@ var (
 		`\.(github|vscode|idea)/.*)$`)
 	migration = regexp.MustCompile(`(?i)(^|/)(migrat(e|ions?)|alembic|db/changelog|drizzle)[./]`)
 )
+
+// IsMigration reports whether the name of a file, with slashes, is that of a migration.
+func IsMigration(name string) bool { return migration.MatchString(name) }
 
 // Inside returns the path of a file from a folder, with slashes.
 func Inside(dir, file string) (name string, is bool) {
@@ -143,7 +149,7 @@ func (r *Route) byMounts(file string, e Effect) Effect {
 		e = Effect{
 			Places:  slices.DeleteFunc(e.Places, func(p dockerfile.Place) bool { return p.Path == place.Path }),
 			Mounted: !m.Copied, Migrate: migration.MatchString(place.Path),
-			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name),
+			Restart: !aboutProject.MatchString(name) && !r.Reloads.covers(name), Left: r.Reloads.later(name),
 		}
 		if m.Copied {
 			e.Places = append(e.Places, place)
@@ -171,7 +177,7 @@ func (r *Route) byBuild(file string) Effect {
 	}
 	return Effect{
 		Places: fate.Places, Compiled: fate.Compiled, Migrate: migration.MatchString(name),
-		Restart: len(fate.Places) > 0 && !r.Reloads.covers(name),
+		Restart: len(fate.Places) > 0 && !r.Reloads.covers(name), Left: r.Reloads.later(name),
 	}
 }
 
@@ -190,7 +196,7 @@ func (r *Route) byRules(file string, built Effect) (e Effect, has bool) {
 			if at := slices.IndexFunc(built.Places, func(p dockerfile.Place) bool { return p.Path == place.Path }); at >= 0 {
 				place = built.Places[at] // with its owner
 			}
-			e.Places = append(e.Places, place)
+			e.Places, e.Left = append(e.Places, place), r.Reloads.later(place.Path)
 		}
 		switch rule.Action {
 		case image.WatchRebuild:

@@ -33,6 +33,8 @@ func TestEffects(t *testing.T) {
 	mounted := plain
 	mounted.Mounts, mounted.Shared = []route.Mount{{Dir: "/p", Target: "/app"}}, []string{"/p"}
 	reloading, distant, ruled := mounted, plain, plain
+	django, gunicorn := mounted, mounted
+	django.Reloads, gunicorn.Reloads = route.Django, route.Python
 	reloading.Reloads = route.JavaScript
 	distant.Mounts = []route.Mount{{Dir: "/p", Target: "/app", Copied: true}}
 	ignore, _ := patternmatcher.New([]string{"cache/"})
@@ -58,6 +60,10 @@ func TestEffects(t *testing.T) {
 		{reloading, "a.ts", "mounted"},
 		{reloading, "a.pug", "mounted restart"},
 		{reloading, "package.json", "rebuild"},
+		{django, "shop/templates/a.html", "mounted"},
+		{django, "static/a.css", "mounted"},
+		{django, "a.ini", "mounted restart"},
+		{gunicorn, "shop/templates/a.html", "mounted restart"},
 		{distant, "a.json", "/app/a.json restart"},
 		{ruled, "web/a.js", "/srv/a.js"},
 		{ruled, "web/cache/a.js", ""},
@@ -77,7 +83,8 @@ func TestReloads(t *testing.T) {
 	scripts := map[string]string{"dev": "nodemon app.js", "start": "node app.js", "show": "vite preview"}
 	for line, want := range map[string]route.Reloads{
 		"gunicorn app:app": route.Nothing, "uvicorn main:app --reload": route.Python,
-		"python manage.py runserver": route.Python, "python manage.py runserver --noreload": route.Nothing,
+		"python manage.py runserver": route.Django, "python manage.py runserver --noreload": route.Nothing,
+		"flask run --debug": route.Jinja, "flask run --reload": route.Python,
 		"npm run dev": route.JavaScript, "npm start": route.Nothing, "yarn show": route.Nothing,
 		"/docker-entrypoint.sh nginx -g": route.Pages, "sh -c nginx & gunicorn": route.Nothing,
 	} {

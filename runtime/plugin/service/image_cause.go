@@ -29,7 +29,7 @@ type advised struct {
 const ownCause = math.MaxInt64
 
 func (a advised) Error() string    { return a.Words().String() }
-func (a advised) Words() i18n.Text { return i18n.Textf("%s; %s", a.problem, a.fix) }
+func (a advised) Words() i18n.Text { return i18n.Join("; ", a.problem, a.fix) }
 
 // problemOf returns the text of an error without its fix.
 func problemOf(err error) i18n.Text {

@@ -34,6 +34,7 @@ type observation struct {
 	// reachable is set if one of its ports is open to other machines. elsewhere has the other addresses that it listens on.
 	reachable bool
 	elsewhere []string
+	output    int64 // its size, before the ports were looked at
 }
 
 // readiness decides whether the program of an image is ready. It is pure.
@@ -41,6 +42,7 @@ type readiness struct {
 	program program.Program
 	timeout time.Duration // timeout.start
 
+	gap        gap
 	wasReady   bool
 	failed     int           // counted checks in a row
 	last       error         // of the last health check
@@ -99,8 +101,10 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 		return 0, r.healthError()
 	case p.Health != nil:
 		return 0, i18n.Errorf("its first health check is not due")
+	case len(p.Ports) > 0 && !o.reachable && r.wasReady:
+		return r.gap.closed(o.age, o.output, i18n.FromError(r.portError(o)))
 	case len(p.Ports) > 0 && !o.reachable:
-		if r.closedAge = o.age; r.wasReady || o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
+		if r.closedAge = o.age; o.silence >= r.timeout || o.elsewhere != nil && o.silence >= otherPortTime ||
 			o.age >= max(longestStart, r.timeout) {
 			return agent.ServiceUnready, r.portError(o)
 		}
@@ -111,6 +115,7 @@ func (r *readiness) state(o observation) (agent.ServiceState, error) {
 		return 0, nil
 	}
 	r.wasReady = true
+	r.gap.open(o.output)
 	return agent.ServiceReady, nil
 }
 
@@ -133,13 +138,16 @@ func (r *readiness) portError(o observation) error {
 		return i18n.Errorf("it listens on %s, but is expected at 0.0.0.0, port %s",
 			strings.Join(o.elsewhere, ", "), list)
 	}
+	if r.wasReady {
+		return i18n.Errorf("it no longer listens on port %s", list)
+	}
 	return i18n.Errorf("nothing listens on port %s; if that is right, write ready = none into its recipe", list)
 }
 
 // checkImage checks the program of an image until the context ends.
 func (v *service) checkImage(ctx context.Context) {
 	want, rec := v.current()
-	r := readiness{program: want.image.Program, wasReady: rec.Ready, healthy: rec.Ready}
+	r := readiness{program: want.image.Program, wasReady: rec.Ready, healthy: rec.Ready, gap: gap{inLab: want.inLab()}}
 	r.timeout = limit(want.call.Dir, lifecycle.Start, startTimeout)
 	printed, printedAt, busyAt, hinted := int64(0), time.Now(), time.Now(), rec.Ready
 	for {
@@ -150,7 +158,7 @@ func (v *service) checkImage(ctx context.Context) {
 		if !r.wasReady && len(r.program.Ports) == 0 && slices.ContainsFunc(v.daemon.Members(), process.Busy) {
 			busyAt = now
 		}
-		o := observation{age: now.Sub(rec.Began), silence: now.Sub(printedAt), idle: now.Sub(busyAt)}
+		o := observation{age: now.Sub(rec.Began), silence: now.Sub(printedAt), idle: now.Sub(busyAt), output: printed}
 		o.reachable, o.elsewhere = openPorts(r.program.Ports)
 		if want.web() != nil {
 			o.reachable = v.web.current().err == nil
@@ -164,7 +172,10 @@ func (v *service) checkImage(ctx context.Context) {
 		case ctx.Err() != nil || !v.daemon.Alive():
 			return
 		case state == agent.ServiceReady:
+			hinted = true
 			v.set(v.ready())
+		case state == agent.ServiceUnready && r.gap.inLab && r.gap.began > 0: // the next save may have another error
+			v.restate(v.unready(err))
 		case state == agent.ServiceUnready:
 			v.set(v.unready(err))
 		case err != nil && !hinted && o.age > hintAfter:

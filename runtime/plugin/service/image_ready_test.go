@@ -101,3 +101,20 @@ func TestReadyImageIsUnhealthyAfterItsRetries(t *testing.T) {
 		}
 	}
 }
+
+func TestShortGapIsNoFailureInALab(t *testing.T) {
+	for inLab, atFirst := range map[bool]agent.ServiceState{true: 0, false: agent.ServiceUnready} {
+		r := readiness{program: program.Program{Ports: []uint16{80}}, wasReady: true, gap: gap{inLab: inLab}}
+		for _, age := range []time.Duration{time.Minute, time.Hour} {
+			_, _ = r.state(observation{age: age - time.Second, reachable: true, output: 7})
+			if got, _ := r.state(observation{age: age, output: 8}); got != atFirst {
+				t.Errorf("lab %v: the state is %d at first", inLab, got)
+			}
+			got, err := r.state(observation{age: age + reloadTime, output: 9})
+			a, _ := errors.AsType[advised](err)
+			if got != agent.ServiceUnready || a.output != 7 || a.Error() != "it no longer listens on port 80" {
+				t.Errorf("lab %v: state %d, output from %d: %v", inLab, got, a.output, err)
+			}
+		}
+	}
+}

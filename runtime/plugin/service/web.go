@@ -71,6 +71,7 @@ func (v *service) watchWeb(ctx context.Context) {
 	s := &webSearch{
 		web: *want.web(), decides: want.checksWeb(), timeout: limit(want.call.Dir, lifecycle.Start, 0),
 		notBefore: v.web.memory.notBefore, known: cmp.Or(rec.Web, v.web.memory.known), serves: rec.Ready,
+		gap: gap{inLab: want.inLab()},
 	}
 	defer func() { v.web.memory.known = s.known }()
 	var requests sync.WaitGroup
@@ -78,10 +79,10 @@ func (v *service) watchWeb(ctx context.Context) {
 	answers, hinted := make(chan func()), rec.Ready
 	seen := activity{printedAt: time.Now(), busyAt: time.Now()}
 	for {
-		o := observation{age: time.Since(rec.Began)}
+		o := observation{age: time.Since(rec.Began), output: v.tail.size()}
 		if s.chosen == nil || !listens(s.chosen.at) {
 			members := v.daemon.Members()
-			o.silence, o.idle = seen.update(v.tail.size(), members)
+			o.silence, o.idle = seen.update(o.output, members)
 			s.see(o.age, listenersOf(members, rec.Foreign))
 			v.web.listened.CompareAndSwap(false, len(s.endpoints) > 0)
 		}
@@ -104,7 +105,7 @@ func (v *service) watchWeb(ctx context.Context) {
 			v.set(v.ready())
 		case state == agent.ServiceUnready, want.former != nil && s.answersError(): // after a save, at once
 			v.restate(v.unready(err))
-		case !hinted && (o.age > hintAfter || want.inLab() && s.answersError()):
+		case !hinted && !s.served && (o.age > hintAfter || want.inLab() && s.answersError()):
 			hinted = true
 			v.tail.note("not ready yet: " + problemOf(err).String())
 		}

@@ -66,6 +66,8 @@ type webSearch struct {
 	chosen    *endpoint
 	known     netip.AddrPort // that was chosen last, also for an earlier process of the program or the agent
 	serves    bool           // it has been ready, and has listened since
+	served    bool           // it has closed its port after it was ready
+	gap       gap
 }
 
 // see takes the sockets on which the program listens.
@@ -174,10 +176,13 @@ func (s *webSearch) choose(o observation) {
 func (s *webSearch) state(o observation) (agent.ServiceState, error) {
 	var overdue bool
 	var err error
+	if s.chosen != nil {
+		s.gap.open(o.output)
+	}
 	switch e, best := s.chosen, s.best(); {
-	case e == nil && s.serves && (best == nil || !s.isExpected(best)):
-		s.serves = false
-		return agent.ServiceUnready, i18n.Errorf("it no longer listens on %s", s.known)
+	case e == nil && (s.serves || s.served) && (best == nil || !s.isExpected(best)):
+		s.serves, s.served = false, true
+		return s.gap.closed(o.age, o.output, i18n.Textf("it no longer listens on %s", s.known))
 	case e == nil && best != nil:
 		return 0, i18n.Errorf("it listens on %s, and may still open port %d", s.list(), s.web.Port)
 	case e == nil:

@@ -22,6 +22,7 @@ import (
 	"github.com/roboconf/workbench/runtime/build/mirrors"
 	"github.com/roboconf/workbench/runtime/build/route"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/sources"
@@ -95,7 +96,7 @@ func (l *lab) Machines(ctx context.Context) (list []saves.Machine, changing bool
 		for _, i := range st.Instances {
 			if !i.Machine && model.Within(i.Path, r.Path) {
 				found := saves.Instance{Path: i.Path, Component: i.Component, Job: i.Job, Failed: i.Problem != ""}
-				found.Outdated = i.Upgrade != ""
+				found.Outdated, found.Starting = i.Upgrade != "", i.State == lifecycle.Starting
 				m.Instances = append(m.Instances, found)
 			}
 		}

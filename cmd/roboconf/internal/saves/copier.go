@@ -19,12 +19,13 @@ import (
 
 // copier keeps a stream to each container, and knows which saves that has got.
 type copier struct {
-	lab       Lab
-	stale     atomic.Bool // the machines may have changed
-	machines  []*machine
-	changing  bool                 // see Lab.Machines
-	handled   int                  // the last save of the last round that reached the machines
-	compilers map[string]*compiler // by image
+	lab        Lab
+	stale      atomic.Bool // the machines may have changed
+	machines   []*machine
+	changing   bool                 // see Lab.Machines
+	handled    int                  // the last save of the last round that reached the machines
+	compilers  map[string]*compiler // by image
+	toldDirect bool                 // see directHint
 }
 
 type machine struct {
@@ -170,6 +171,9 @@ func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 	c.restart(ctx, r, slices.DeleteFunc(slices.Clone(tasks), func(t *task) bool { return t.Job || !t.restarts }))
 	for _, t := range tasks {
 		t.report(&r.Save)
+	}
+	if len(r.Problems) == 0 {
+		r.Note = i18n.Join("; ", r.Note, migrationHint(r.Files, tasks), c.directHint(tasks))
 	}
 }
 

@@ -30,6 +30,7 @@ type Machine struct {
 type Instance struct {
 	Path, Component string
 	Job, Failed     bool
+	Starting        bool // its process runs, but is not ready
 	Outdated        bool // it lacks the files of the last release
 }
 

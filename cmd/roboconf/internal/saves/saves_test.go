@@ -326,3 +326,26 @@ func TestSourceOfARecipeIsCopied(t *testing.T) {
 	l.write(".env", "1")
 	l.want("rebuild", "")
 }
+
+func TestProgramThatReloadsItselfWithoutJobOrBalancer(t *testing.T) {
+	l := start(t)
+	routes := l.routes("1")[1:]
+	routes[0].Reloads, routes[0].Direct = route.Django, true
+	l.Building(routes)
+	l.mu.Lock()
+	l.machines[2].Instances = []saves.Instance{{Path: "/m/web", Component: "web", Failed: true, Starting: true}}
+	l.mu.Unlock()
+	l.changed <- struct{}{}
+	l.Built(routes)
+	l.write("urls.py", "1")
+	l.want("saved urls.py: left to the reloader of web", "")
+	l.write("migrations/1.py", "1")
+	l.want("saved migrations/1.py: left to the reloader of web; "+
+		"no job runs migrations, so use roboconf exec web -- python manage.py migrate", "")
+	for n, want := range []bool{true, false} {
+		l.write("app.js", fmt.Sprint(n))
+		if line := l.next().Line().String(); strings.Contains(line, "without a balancer") != want {
+			t.Errorf("restart %d: %s", n, line)
+		}
+	}
+}

@@ -24,10 +24,10 @@ type task struct {
 	after    int          // the changes after this save are new
 	programs []patch.File // of a compiler
 
-	copied, mounted, compiled, restarts bool
-	hidden, written                     []string // files that were skipped, see patch.Result
-	outcome                             patch.Outcome
-	err                                 error
+	copied, mounted, left, compiled, restarts bool
+	hidden, written                           []string // files that were skipped, see patch.Result
+	outcome                                   patch.Outcome
+	err                                       error
 }
 
 // as returns the present state of a file for one of its places.
@@ -111,8 +111,10 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 		if !arrived {
 			continue
 		}
-		// A program that reloads itself may have ended at a broken file.
-		t.restarts = t.restarts || t.Failed || t.Job && c.Migrate || !t.Job && c.Restart
+		// A program that reloads itself may have ended at a broken file. Otherwise its entry point must not run again.
+		t.left = t.left || c.Left
+		stuck := t.Failed && (t.Job || !t.Starting || !c.Left)
+		t.restarts = t.restarts || stuck || t.Job && c.Migrate || !t.Job && c.Restart
 		if c.Exec != nil && !slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
 			commands = append(commands, c.Exec)
 		}
@@ -147,6 +149,8 @@ func (t *task) report(s *present.Save) {
 	case t.Job:
 	case t.restarts:
 		s.Add(present.Waits, t.Path)
+	case t.left:
+		s.Add(present.Left, t.Path)
 	case t.copied:
 		s.Add(present.Copied, t.Path)
 	case t.mounted:

@@ -45,6 +45,7 @@ type runner struct {
 	begun     int         // the release that the manager has stored for this command; 0 for none
 	returned  i18n.Text   // the last line, if the manager has left that release for the last good one
 	invalid   i18n.Text   // what was said last about saved files that could not be applied
+	refused   i18n.Text   // the same without its reason
 	existed   bool        // it was deployed before this command
 	unapplied []i18n.Text // the changes of the files that the plan refuses
 

@@ -61,7 +61,7 @@ func (u *runner) rebuild(ctx context.Context, s present.Save) (release int) {
 	switch release = u.reload(ctx); {
 	case release != 0:
 	case u.invalid != "":
-		u.sayReleased(ctx, s, false)
+		u.out.say(s.Refused(time.Now(), u.refused).MapRaw(sanitize.Plain))
 	default:
 		s.Took = time.Since(s.At)
 		u.out.say(s.Line().MapRaw(sanitize.Plain))
@@ -105,6 +105,7 @@ func (u *runner) reload(ctx context.Context) (release int) {
 	if u.invalid = ""; errors.Is(err, api.ErrOtherPlan) { // instances or files have changed meanwhile
 		return u.reload(ctx)
 	} else if err != nil && ctx.Err() == nil {
+		u.refused = failure
 		if u.invalid = i18n.Textf("%s: %s", failure, err); u.invalid != said { // one save may cause two looks
 			u.out.say(u.invalid)
 		}

@@ -242,7 +242,11 @@ func (w *writer) repeats(e feed.Event, fresh bool) bool {
 func (w *writer) newOutput(e feed.Event) string {
 	printed := ""
 	if w.output != nil {
-		output := display.LastOutput(w.of, e.Path, w.output(e.Path, e.Failure.Operation))
+		lines := w.output(e.Path, e.Failure.Operation)
+		if e.From == lifecycle.DeployedStarted && e.Failure.Operation == lifecycle.Unready {
+			lines = lines[slices.Index(lines, "…")+1:] // it may have served since an error from further up
+		}
+		output := display.LastOutput(w.of, e.Path, lines)
 		printed = strings.TrimSuffix("\n"+w.s.Text(output), "\n")
 	}
 	if c := e.Failure.Cause; c.File != "" {
