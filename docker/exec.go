@@ -32,15 +32,33 @@ func (e exitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
 
 // execTo works like exec, but writes the output to out and complaints while the program runs.
 func (e *Engine) execTo(ctx context.Context, id string, o client.ExecCreateOptions, input string, out, complaints io.Writer) error {
+	session, err := e.startExec(ctx, id, o)
+	if err != nil {
+		return err
+	}
+	return e.finishExec(ctx, session, input, out, complaints)
+}
+
+// execSession is a process that waits for its input.
+type execSession struct {
+	client.ExecAttachResult
+	id string
+}
+
+func (e *Engine) startExec(ctx context.Context, id string, o client.ExecCreateOptions) (*execSession, error) {
 	o.AttachStdin, o.AttachStdout, o.AttachStderr = true, true, true
 	made, err := e.api.ExecCreate(ctx, id, o)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	session, err := e.api.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
+	attached, err := e.api.ExecAttach(ctx, made.ID, client.ExecAttachOptions{})
 	if err != nil {
-		return err
+		return nil, err
 	}
+	return &execSession{attached, made.ID}, nil
+}
+
+func (e *Engine) finishExec(ctx context.Context, session *execSession, input string, out, complaints io.Writer) error {
 	defer session.Close()
 	stop := context.AfterFunc(ctx, session.Close) // a blocked read ignores the context
 	defer stop()
@@ -53,7 +71,7 @@ func (e *Engine) execTo(ctx context.Context, id string, o client.ExecCreateOptio
 	if _, err := stdcopy.StdCopy(out, complaints, session.Reader); err != nil {
 		return errors.Join(ctx.Err(), err)
 	}
-	ended, err := e.api.ExecInspect(ctx, made.ID, client.ExecInspectOptions{})
+	ended, err := e.api.ExecInspect(ctx, session.id, client.ExecInspectOptions{})
 	if err != nil {
 		return err
 	}

@@ -4,17 +4,22 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/moby/moby/client"
 )
 
 // Scratch is a container in which scripts run, with the folder and the variables of its image. It ends with this process.
-type Scratch struct{ container *buildContainer }
+type Scratch struct {
+	container *buildContainer
+	next      *execSession // the shell for the next script, because its start takes a tenth of a second; may be nil
+	out       bytes.Buffer
+}
 
 // OpenScratch starts a container of an image that has a shell.
 func (e *Engine) OpenScratch(ctx context.Context, image string) (*Scratch, error) {
 	c, err := e.openContainer(ctx, "", image, nil, "none")
-	return &Scratch{c}, err
+	return &Scratch{container: c}, err
 }
 
 // ScriptError is the standard error of a script that has failed.
@@ -22,16 +27,35 @@ type ScriptError struct{ Output string }
 
 func (e *ScriptError) Error() string { return e.Output }
 
-// Run runs a script that reads all its input before it writes, and returns its standard output.
+// Run runs a script that reads all its input before it writes. Its standard output is valid until the next call.
 func (s *Scratch) Run(ctx context.Context, script string, input []byte) ([]byte, error) {
-	var out, complaints bytes.Buffer
-	o := client.ExecCreateOptions{Cmd: []string{"sh", "-c", script}}
-	err := s.container.engine.execTo(ctx, s.container.id, o, string(input), &out, &complaints)
-	if _, failed := errors.AsType[exitError](err); failed {
+	if s.next == nil {
+		if err := s.startShell(ctx); err != nil {
+			return nil, err
+		}
+	}
+	var complaints bytes.Buffer
+	s.out.Reset()
+	line := strings.NewReplacer(`\`, `\\`, "\n", `\n`).Replace(script) + "\n"
+	err := s.container.engine.finishExec(ctx, s.next, line+string(input), &s.out, &complaints)
+	alive := s.startShell(ctx) == nil // otherwise the shell may have ended with its container
+	if _, failed := errors.AsType[exitError](err); failed && alive {
 		err = &ScriptError{complaints.String()}
 	}
-	return out.Bytes(), err
+	return s.out.Bytes(), err
+}
+
+// startShell starts one that runs the first line of its input. The engine answers before the process exists.
+func (s *Scratch) startShell(ctx context.Context) (err error) {
+	o := client.ExecCreateOptions{Cmd: []string{"sh", "-c", `IFS= read -r line && eval "$(printf %b "$line")"`}}
+	s.next, err = s.container.engine.startExec(ctx, s.container.id, o)
+	return err
 }
 
 // Close removes the container.
-func (s *Scratch) Close(ctx context.Context) error { return s.container.close(ctx) }
+func (s *Scratch) Close(ctx context.Context) error {
+	if s.next != nil {
+		s.next.Close()
+	}
+	return s.container.close(ctx)
+}

@@ -89,7 +89,7 @@ func (c *compiler) run(ctx context.Context, save int, changes []change) ([]patch
 	return c.results, c.failure
 }
 
-// longestScript is below the limit of an argument (MAX_ARG_STRLEN in execve(2)).
+// longestScript keeps the arguments of rm below their least limit (ARG_MAX in execve(2)).
 const longestScript = 120 << 10
 
 // pack returns an archive of the changed files, and their paths with those of the removed ones.
