@@ -151,8 +151,9 @@ func envFileNotes(l template.Lock, environment string) (notes []planline.Line) {
 	for _, name := range slices.Sorted(maps.Keys(l.EnvFiles)) {
 		file := l.EnvFiles[name]
 		if len(file.Lacking) > 0 {
-			notes = append(notes, planline.Warningf("%s lacks %s, because only the lab reads %s; see roboconf config --help",
-				environment, strings.Join(file.Lacking, ", "), name))
+			notes = append(notes, planline.Warningf("%s lacks %s, because only the lab reads %s; "+
+				"use roboconf config set, or roboconf config import %s --at %s",
+				environment, strings.Join(file.Lacking, ", "), name, name, environment))
 		}
 		if file.ReadAt != "" {
 			notes = append(notes, planline.Warningf("%s gets the values of your %s; to keep them in the lab, "+
