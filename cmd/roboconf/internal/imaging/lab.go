@@ -119,9 +119,18 @@ func (l *lab) Follow(ctx context.Context, changed func()) {
 	}
 }
 
-func (l *lab) Settle(ctx context.Context) {
+func (l *lab) Settle(ctx context.Context, ready []string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // another instance may be slow
 	defer cancel()
+	// While the manager still has the former failure, AwaitStarted would give up at once.
+	behind := func(i api.Instance) bool {
+		return slices.Contains(ready, i.Path) && i.State != lifecycle.DeployedStarted
+	}
+	for tick := time.Tick(20 * time.Millisecond); ; <-tick {
+		if st, err := l.c.Status(ctx); err != nil || !slices.ContainsFunc(st.Instances, behind) {
+			break
+		}
+	}
 	_ = l.c.AwaitStarted(ctx) // its events say what has failed
 }
 

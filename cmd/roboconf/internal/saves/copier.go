@@ -276,7 +276,7 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 			r.Note = i18n.Textf("%s did not end in time and was killed; timeout.stop gives it longer", t.Component)
 		}
 	}
-	revived := slices.ContainsFunc(tasks, func(t *task) bool { return t.outcome.Revived })
+	revived := slices.ContainsFunc(tasks, func(t *task) bool { return t.outcome.Revived || t.Failed || t.Starting })
 	settling, stop := context.WithCancel(ctx)
 	defer stop()
 	go func() { // the check of a program may wait at a breakpoint
@@ -296,7 +296,20 @@ func (c *copier) restart(ctx context.Context, r *round, tasks []*task) {
 			t.outcome, t.err = patch.Outcome{State: patch.Unready, Cause: "did not answer before the next save"}, nil
 		}
 	})
-	if revived && !slices.ContainsFunc(tasks, func(t *task) bool { return t.outcome.Failed() }) {
-		c.lab.Settle(settling)
+	if revived {
+		c.settle(settling, tasks)
 	}
+}
+
+// settle waits until importers have the programs that run again, unless one has failed.
+func (c *copier) settle(ctx context.Context, tasks []*task) {
+	var ready []string
+	for _, t := range tasks {
+		if t.outcome.Failed() {
+			return
+		} else if t.err == nil && t.outcome.State != patch.Idle {
+			ready = append(ready, t.Path)
+		}
+	}
+	c.lab.Settle(ctx, ready)
 }

@@ -13,7 +13,7 @@ type Lab interface {
 	// Follow calls changed after each change of the application, until the context ends.
 	Follow(ctx context.Context, changed func())
 	// Settle waits until importers have the programs that were started, or until nothing moves.
-	Settle(ctx context.Context)
+	Settle(ctx context.Context, ready []string)
 	Open(ctx context.Context, container string) (Container, error)
 	// OpenStage starts a container of a stage in the Dockerfile of a component.
 	OpenStage(ctx context.Context, component, stage string) (Scratch, error)

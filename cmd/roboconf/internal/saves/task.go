@@ -5,6 +5,7 @@ import (
 	"context"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"time"
 
@@ -125,6 +126,9 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 
 const shownLines = 10
 
+// nodeFrame matches the frames of Node.js itself. They would push the file and the line of an error out of view.
+var nodeFrame = regexp.MustCompile(`^\s+at (.* \()?node:`)
+
 // report adds what happened to the instance.
 func (t *task) report(s *present.Save) {
 	if len(t.hidden) > 0 {
@@ -138,7 +142,8 @@ func (t *task) report(s *present.Save) {
 		s.Fail("%s did not get it: %s", t.Path, t.err)
 	case t.outcome.Failed():
 		if s.Fail("%s: %s", t.Component, t.outcome.Cause); s.Output == nil {
-			s.Output = t.outcome.Lines[max(0, len(t.outcome.Lines)-shownLines):]
+			own := slices.DeleteFunc(t.outcome.Lines, nodeFrame.MatchString)
+			s.Output = own[max(0, len(own)-shownLines):]
 		}
 	case t.Job && t.outcome.State != patch.Idle:
 		s.Add(present.Ran, t.Path)
