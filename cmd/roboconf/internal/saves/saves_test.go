@@ -73,6 +73,8 @@ func (l *lab) build(image string) {
 
 func (l *lab) Close() {}
 
+func (l *lab) Settle(context.Context, []string) {}
+
 func (l *lab) Machines(context.Context) ([]saves.Machine, bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
