@@ -152,7 +152,7 @@ func TestEngineInAVirtualMachine(t *testing.T) {
     volumes: ["./public:/srv", "./data:/srv/data"]
 `)
 		mustPrint(t, shell("mkdir public; echo one | tee public/page public/old; roboconf init"))
-		mustPrint(t, shell("roboconf up --until started"), "web gets a copy", "the volume project-data")
+		mustPrint(t, shell("roboconf up --until started"), "Web gets a copy", "the volume project-data")
 		mustPrint(t, shell("echo two >public/page; rm public/old; roboconf up --until started"))
 		mustPrint(t, shell("curl -fs localhost:8001/data/log"), "one\ntwo")
 		mustPrint(t, shell("curl -s localhost:8001/old"), "404")
