@@ -30,6 +30,7 @@ type change struct {
 	file    string
 	save    int
 	removed bool // from its source; it may still exist, and be ignored now
+	filled  bool // it has had content
 }
 
 // follow sets the routes, and reads their sources. What it knows about a source that stays is kept.
@@ -105,9 +106,12 @@ func (f *files) since(save int, r *route.Route) (list []change) {
 	for _, t := range f.of[r.Component] {
 		for name, at := range t.changed { // sorted below
 			if at > save {
-				_, has := t.files[name]
+				s, has := t.files[name]
 				other, twice := found[t.path(name)]
-				found[t.path(name)] = change{save: max(at, other.save), removed: !has && (!twice || other.removed)}
+				found[t.path(name)] = change{
+					save: max(at, other.save), removed: !has && (!twice || other.removed),
+					filled: other.filled || s.size > 0 || s.emptied,
+				}
 			}
 		}
 	}

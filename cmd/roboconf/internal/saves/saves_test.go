@@ -34,6 +34,7 @@ type lab struct {
 	files    map[string]map[string]string // what was copied, by container and path
 	calls    []string
 	changed  chan struct{}
+	reading  func() (done func()) // is called once, around the next copy to web
 }
 
 func start(t *testing.T) *lab {
@@ -105,6 +106,10 @@ type container struct {
 func (c *container) Apply(_ context.Context, files []patch.File) (r patch.Result, err error) {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
+	if c.id == "web" && c.l.reading != nil {
+		defer c.l.reading()()
+		c.l.reading = nil
+	}
 	own := c.l.files[c.id]
 	for _, f := range files {
 		text, _ := os.ReadFile(f.Source)
@@ -216,6 +221,26 @@ func TestSaveDoesTheLeast(t *testing.T) {
 	l.want("rebuild", "")
 	if _, has := l.held("web")["/.env"]; has {
 		t.Error(".env was copied")
+	}
+}
+
+func TestHalfWrittenFileIsNotStarted(t *testing.T) {
+	l := start(t)
+	l.mu.Lock()
+	l.reading = func() func() {
+		l.write("app.js", "broken")
+		return func() { l.write("app.js", "whole") }
+	}
+	l.mu.Unlock()
+	l.write("app.js", "1")
+	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+}
+
+func TestFileThatStaysEmptyIsCopied(t *testing.T) {
+	l := start(t)
+	for _, text := range []string{"1", ""} {
+		l.write("app.js", text)
+		l.want("saved app.js: restarted web in 0.00 s", "hold web release")
 	}
 }
 

@@ -55,15 +55,6 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	if len(tasks) == 0 {
 		return
 	}
-	var files []patch.File
-	for _, t := range tasks {
-		for _, c := range t.changes {
-			for _, p := range c.Places {
-				files = append(files, c.as(p))
-			}
-		}
-		files = append(files, t.programs...)
-	}
 	var (
 		undone bool
 		result patch.Result
@@ -74,8 +65,8 @@ func (m *machine) copy(ctx context.Context, save int, tasks []*task) {
 	if m.has == 0 {
 		undone, err = m.conn.Reset(limited)
 	}
-	if err == nil && len(files) > 0 {
-		result, err = m.conn.Apply(limited, files)
+	if err == nil {
+		result, err = m.applyWhole(limited, tasks)
 	}
 	if m.has, m.owed = max(m.has, 1), false; err == nil { // otherwise it gets all again with the next save
 		m.has, m.seen = save, save

@@ -25,6 +25,7 @@ type stamp struct {
 	size, time int64
 	mode       fs.FileMode
 	sum        uint64 // of the content; 0 until the file changes, and for a large one
+	emptied    bool   // it has had content, and has none now
 }
 
 func stampOf(info fs.FileInfo) stamp {
@@ -43,6 +44,7 @@ func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
 			now.sum = maphash.Bytes(seed, content) | 1
 		}
 	}
+	now.emptied = now.size == 0 && (s.size > 0 || s.emptied)
 	if s.sum != 0 && now.sum != 0 {
 		return now, s.sum != now.sum || s.mode != now.mode
 	}
@@ -50,7 +52,7 @@ func (s stamp) next(file string, info fs.FileInfo) (now stamp, changed bool) {
 }
 
 func (s stamp) describes(info fs.FileInfo) bool {
-	s.sum = 0
+	s.sum, s.emptied = 0, false
 	return s == stampOf(info)
 }
 

@@ -1,0 +1,65 @@
+package saves
+
+import (
+	"context"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/runtime/patch"
+)
+
+// writeTime is how long a file may be empty or missing while it is saved. Editors and git first empty or remove it.
+const writeTime = time.Second
+
+// applyWhole copies the files of some tasks when nobody writes them, because half a file would crash the program.
+func (m *machine) applyWhole(ctx context.Context, tasks []*task) (result patch.Result, err error) {
+	patience, cancel := context.WithTimeout(ctx, writeTime)
+	defer cancel()
+	for tick := time.Tick(10 * time.Millisecond); ; <-tick {
+		before, whole := look(tasks)
+		last := patience.Err() != nil
+		if !whole && !last {
+			continue
+		}
+		files, earlier := filesOf(tasks), result.Changed
+		if len(files) == 0 {
+			return result, nil
+		}
+		result, err = m.conn.Apply(ctx, files)
+		result.Changed = append(result.Changed, earlier...)
+		if after, _ := look(tasks); last || slices.Equal(before, after) {
+			return result, err
+		}
+	}
+}
+
+// look returns the stamps of the newly saved files, and whether all seem complete.
+func look(tasks []*task) (stamps []stamp, whole bool) {
+	whole = true
+	for _, t := range tasks {
+		for _, c := range t.changes {
+			if c.save <= t.after || c.removed {
+				continue
+			}
+			var s stamp
+			if info, err := os.Lstat(c.file); err == nil {
+				s = stampOf(info)
+			}
+			stamps, whole = append(stamps, s), whole && (s.size > 0 || !c.filled)
+		}
+	}
+	return stamps, whole
+}
+
+func filesOf(tasks []*task) (files []patch.File) {
+	for _, t := range tasks {
+		for _, c := range t.changes {
+			for _, p := range c.Places {
+				files = append(files, c.as(p))
+			}
+		}
+		files = append(files, t.programs...)
+	}
+	return files
+}
