@@ -14,6 +14,9 @@ const (
 	KeyWatchExec    = "watch-exec."
 )
 
+// KeyWatchSetup lets a save restart a program although that runs its start script again.
+const KeyWatchSetup = "watch-setup"
+
 // WatchAction is an action of the Compose Develop Specification, or WatchNothing.
 type WatchAction string
 

@@ -51,6 +51,7 @@ func imageTexts() map[string]i18n.Text {
 			"`rebuild ./lib`, `ignore ./docs`.",
 		image.KeyWatchInclude: "Patterns of the only files that the rule of this name takes.",
 		image.KeyWatchIgnore:  "Patterns of the files that the rule of this name leaves out.",
+		image.KeyWatchSetup:   "Whether a save may run the start script again.",
 		image.KeyWatchExec:    "The command of the rule `sync+exec` of this name.",
 		image.KeyPorts:        "Published ports, as in Compose: `8080:80`.",
 		image.KeyVolumes:      "Mounts and volumes, as in Compose: `./src:/app`, `data:/var/lib/db`.",
