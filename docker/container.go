@@ -189,11 +189,7 @@ func (s settings) container(m target.Spec, tag string, near bool) client.Contain
 	if host.RestartPolicy.Name == "" {
 		host.RestartPolicy = container.RestartPolicy{Name: container.RestartPolicyOnFailure, MaximumRetryCount: restarts}
 	}
-	for _, p := range s.ports {
-		o.Config.ExposedPorts[p.port] = struct{}{}
-		o.Config.Labels[labelPorts] += p.label()
-		host.PortBindings[p.port] = append(host.PortBindings[p.port], p.at)
-	}
+	s.publishPorts(o.Config, host.PortBindings)
 	if s.borrows {
 		host.Mounts = append(slices.Clip(host.Mounts), programMounts()...)
 	}

@@ -273,7 +273,7 @@ func (h *Handler) List(ctx context.Context, properties map[string]string, domain
 		if domain == "" && h.isNeighbour(c.Labels) {
 			continue
 		}
-		m := target.Machine{Key: key, Origin: target.OriginOf(c.Labels), ID: c.ID, Phase: phases[c.State], Published: outside(c.Ports)}
+		m := target.Machine{Key: key, Origin: target.OriginOf(c.Labels), ID: c.ID, Phase: phases[c.State], Published: outside(c)}
 		if c.NetworkSettings != nil {
 			m.Address = address(c.NetworkSettings.Networks, c.HostConfig.NetworkMode)
 		}
@@ -310,11 +310,12 @@ func address(networks map[string]*network.EndpointSettings, own string) string {
 }
 
 // outside returns the ports that are published on the engine's host.
-func outside(ports []container.PortSummary) string {
+func outside(c container.Summary) string {
 	var list []string
-	for _, p := range ports {
+	for _, p := range c.Ports {
 		if p.PublicPort != 0 {
-			list = append(list, fmt.Sprintf("%s->%d", netip.AddrPortFrom(p.IP, p.PublicPort), p.PrivatePort))
+			at := netip.AddrPortFrom(p.IP, p.PublicPort)
+			list = append(list, fmt.Sprintf("%s->%d", at, programPort(c.Labels, p.PrivatePort)))
 		}
 	}
 	slices.Sort(list)

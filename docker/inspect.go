@@ -40,7 +40,8 @@ func (h *Handler) Inspect(ctx context.Context, s target.Spec) (Inspection, error
 	if there.NetworkSettings != nil {
 		for port, bound := range there.NetworkSettings.Ports {
 			if len(bound) > 0 {
-				seen.Ports[int(port.Num())] = net.JoinHostPort(reachable(bound[0].HostIP.String()), bound[0].HostPort)
+				inner := programPort(there.Config.Labels, port.Num())
+				seen.Ports[int(inner)] = net.JoinHostPort(reachable(bound[0].HostIP.String()), bound[0].HostPort)
 			}
 		}
 	}

@@ -10,16 +10,41 @@ import (
 	"strings"
 
 	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/network"
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/docker/hostport"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // labelPorts has the published ports of a machine, because an engine lists only those of running containers.
 const labelPorts = "rbc.ports"
+
+// labelHeld has the program.HeldPorts of a machine.
+const labelHeld = "rbc.held"
+
+// publishPorts adds the ports to the request for a container.
+func (s settings) publishPorts(c *container.Config, bindings network.PortMap) {
+	var held program.HeldPorts
+	if text := s.env[program.HeldVariable]; text != "" && s.env[program.LabVariable] == "true" {
+		held, c.Labels[labelHeld] = program.ParseHeldPorts(text), text
+	}
+	for _, p := range s.ports {
+		c.Labels[labelPorts] += p.label()
+		if own, is := held[p.port.Num()]; is && p.port.Proto() == network.TCP {
+			p.port, _ = network.PortFrom(own, network.TCP) // it is valid
+		}
+		c.ExposedPorts[p.port], bindings[p.port] = struct{}{}, append(bindings[p.port], p.at)
+	}
+}
+
+// programPort returns the port of a container to which a published one leads in the end.
+func programPort(labels map[string]string, port uint16) uint16 {
+	return program.ParseHeldPorts(labels[labelHeld]).Target(port)
+}
 
 // WithPorts sets where the handler keeps the ports that machines got.
 func (h *Handler) WithPorts(store hostport.Store) *Handler {
@@ -91,7 +116,7 @@ func holdersOf(c container.Summary, k target.Key, me Owner) (list []hostport.Hol
 		if p.PublicPort != 0 {
 			one.PublishedPort = model.PublishedPort{
 				Address: cmp.Or(p.IP, netip.IPv4Unspecified()), Protocol: p.Type,
-				Host: p.PublicPort, Machine: p.PrivatePort,
+				Host: p.PublicPort, Machine: programPort(c.Labels, p.PrivatePort),
 			}
 			list = append(list, one)
 		}

@@ -29,6 +29,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/files"
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/plugin/script"
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
@@ -76,9 +77,10 @@ type Config struct {
 	DeleteAnywhere bool
 	// Environ is the environment of recipes, as "KEY=value" (PL-35). When nil, it is OwnEnviron.
 	Environ []string
-	// Programs, Peers and Console are for a machine that runs an image, see service.Options.
+	// Programs, Peers, Held and Console are for a machine that runs an image, see service.Options.
 	Programs map[string]string
 	Peers    []string
+	Held     program.HeldPorts
 	Console  string
 	// Secrets are masked in the output of recipes (PL-72).
 	Secrets []string
@@ -251,7 +253,7 @@ func (h *effectHandler) supervisor() plugin.Supervisor {
 	return service.New(service.Options{
 		Dir: c.Dir, Boot: c.BootID, Address: c.Address, Mark: procmark.Machine(cmp.Or(c.Machine, c.Dir)),
 		SharedHost: c.SharedHost, Post: h.loop.Post,
-		Programs: c.Programs, Environ: c.Environ, Peers: c.Peers, Console: c.Console,
+		Programs: c.Programs, Environ: c.Environ, Peers: c.Peers, Held: c.Held, Console: c.Console,
 		Online: func() bool { return h.online.Load() && !h.blocked.Load() && !h.full.Load() },
 	})
 }

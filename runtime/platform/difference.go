@@ -47,7 +47,7 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 func describe(key string) i18n.Text {
 	switch variable, isVariable := strings.CutPrefix(key, VariablePrefix); {
 	case key == model.DockerImage, key == model.DockerPackages, key == model.DockerReads, variable == program.PeersVariable,
-		key == debian.Key, !strings.HasPrefix(key, "docker."):
+		variable == program.HeldVariable, key == debian.Key, !strings.HasPrefix(key, "docker."):
 		return ""
 	case key == model.DockerPorts:
 		return "its ports changed"

@@ -404,6 +404,8 @@ func takeImages(c *agentd.Config) {
 	c.Programs = map[string]string{}
 	c.Environ = slices.DeleteFunc(c.Environ, func(v string) bool {
 		switch name, value, _ := strings.Cut(v, "="); {
+		case name == program.HeldVariable:
+			c.Held = program.ParseHeldPorts(value)
 		case name == program.PeersVariable:
 			c.Peers = strings.FieldsFunc(value, func(r rune) bool { return r == ',' })
 		case strings.HasPrefix(name, program.VariablePrefix):

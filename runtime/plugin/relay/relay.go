@@ -21,12 +21,15 @@ const (
 // Relay is a set of listening sockets with their connections. The zero value has none.
 type Relay struct {
 	mu        sync.Mutex
-	connect   connector
+	handle    handler
 	listeners map[netip.AddrPort]*net.TCPListener
 	links     map[*link]bool
 	accepting sync.WaitGroup
 	copying   sync.WaitGroup
 }
+
+// handler serves a client. It closes answered as a link does.
+type handler func(ctx context.Context, client *net.TCPConn, answered chan struct{})
 
 // connector opens the connection for a client that has called an address.
 type connector func(ctx context.Context, called netip.Addr) (*net.TCPConn, error)
@@ -40,7 +43,7 @@ type link struct {
 // Listen makes exactly these addresses lead to one of the same machine. It returns an error unless those of IPv4 could
 // be opened; one of IPv6 may be tentative, or belong to a target that accepts only IPv6 (ipv6(7), IPV6_V6ONLY).
 func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error {
-	return r.listen(addresses, func(ctx context.Context, called netip.Addr) (*net.TCPConn, error) {
+	return r.listen(addresses, connector(func(ctx context.Context, called netip.Addr) (*net.TCPConn, error) {
 		// Programs trust clients with a loopback address, so the connection comes from the address that the client called.
 		var from netip.AddrPort
 		if called.Is4() == target.Addr().Is4() {
@@ -51,7 +54,7 @@ func (r *Relay) Listen(addresses []netip.AddrPort, target netip.AddrPort) error 
 			r.Pause() // balancers try another server after a refusal, but not after a reset
 		}
 		return server, err
-	})
+	}).serve)
 }
 
 // Forward makes a port of the loopback addresses lead to the HOST:PORT of another machine. The name is resolved for each
@@ -60,13 +63,15 @@ func (r *Relay) Forward(port uint16, to string) error {
 	addresses := []netip.AddrPort{
 		netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), port), netip.AddrPortFrom(netip.IPv6Loopback(), port),
 	}
-	return r.listen(addresses, func(ctx context.Context, _ netip.Addr) (*net.TCPConn, error) { return dial(ctx, netip.AddrPort{}, to) })
+	return r.listen(addresses, connector(func(ctx context.Context, _ netip.Addr) (*net.TCPConn, error) {
+		return dial(ctx, netip.AddrPort{}, to)
+	}).serve)
 }
 
-func (r *Relay) listen(addresses []netip.AddrPort, connect connector) (err error) {
+func (r *Relay) listen(addresses []netip.AddrPort, handle handler) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.connect = connect
+	r.handle = handle
 	if r.listeners == nil {
 		r.listeners, r.links = map[netip.AddrPort]*net.TCPListener{}, map[*link]bool{}
 	}
@@ -133,11 +138,11 @@ func (r *Relay) accept(listener *net.TCPListener) {
 		ctx, cancel := context.WithCancel(context.Background())
 		l := &link{cancel, make(chan struct{})}
 		r.mu.Lock()
-		connect := r.connect
+		handle := r.handle
 		r.links[l] = true
 		r.mu.Unlock()
 		r.copying.Go(func() {
-			serve(ctx, client, connect, l.answered)
+			handle(ctx, client, l.answered)
 			cancel()
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -147,9 +152,9 @@ func (r *Relay) accept(listener *net.TCPListener) {
 }
 
 // serve copies both directions of a connection until both have ended.
-func serve(ctx context.Context, client *net.TCPConn, connect connector, answered chan struct{}) {
+func (connect connector) serve(ctx context.Context, client *net.TCPConn, answered chan struct{}) {
 	defer client.Close()
-	server, err := connect(ctx, client.LocalAddr().(*net.TCPAddr).AddrPort().Addr().Unmap())
+	server, err := connect(ctx, calledBy(client))
 	if err != nil {
 		reset(client)
 		close(answered)
@@ -172,6 +177,10 @@ func serve(ctx context.Context, client *net.TCPConn, connect connector, answered
 	request.Wait()
 }
 
+func calledBy(client *net.TCPConn) netip.Addr {
+	return client.LocalAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
+}
+
 // dial connects from an address, or from any if that one is not valid.
 func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, error) {
 	d := net.Dialer{Control: lateSourcePort}
@@ -185,7 +194,7 @@ func dial(ctx context.Context, from netip.AddrPort, to string) (*net.TCPConn, er
 	return c.(*net.TCPConn), nil
 }
 
-// pass copies one direction, and passes its end on: a close as a close of that direction, an error as a reset.
+// pass copies one direction with its end.
 func pass(to, from *net.TCPConn) {
 	buffer := make([]byte, bufferSize) // io.Copy would hold a pipe for each direction
 	for {
@@ -195,13 +204,19 @@ func pass(to, from *net.TCPConn) {
 				return // the other direction still has to read what that side sent before
 			}
 		}
-		if err == io.EOF {
-			_ = to.CloseWrite() // it may have ended
-			return
-		} else if err != nil {
-			reset(to)
+		if err != nil {
+			passEnd(to, err)
 			return
 		}
+	}
+}
+
+// passEnd passes a close on as a close of that direction, and an error as a reset.
+func passEnd(to *net.TCPConn, err error) {
+	if err == io.EOF {
+		_ = to.CloseWrite() // it may have ended
+	} else {
+		reset(to)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -40,20 +39,19 @@ type gate struct {
 	socket  net.Listener
 }
 
-// Hold makes new requests wait in the balancers of the machine, and returns when the backends have answered the
-// quick ones. release lets them go, and may be called several times. After an error, nothing is held.
+// Hold makes new requests wait at the published ports and in the balancers of the machine, and returns when the quick
+// ones are answered. release lets them go, and may be called several times. After an error, nothing is held.
 func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
-	s.mu.Lock()
-	services := slices.Collect(maps.Values(s.watched))
-	s.mu.Unlock()
+	s.visitors.Hold()
 	var held []*service
 	release = sync.OnceFunc(func() {
+		s.visitors.Release()
 		for _, v := range held {
 			v.gate.release()
 		}
 	})
 	var ports []string
-	for _, v := range services {
+	for _, v := range s.services() {
 		want, _ := v.current()
 		if v.exited() {
 			continue
@@ -74,6 +72,7 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 	if len(ports) > 0 {
 		awaitAnswers(ctx, held, ports)
 	}
+	process.Until(ctx, func() bool { return s.visitors.Answered(requestTime) })
 	return release, nil
 }
 

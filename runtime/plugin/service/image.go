@@ -43,7 +43,7 @@ func (s *Supervisor) imageOf(want *command, instance environ.Environ) error {
 		return err
 	}
 	p.Configure(environ.Configured(c.View.Policy.Variables), model.EnvInterpolated)
-	if err := s.forward(p.Localhost); err != nil {
+	if err := cmp.Or(s.forward(p.Localhost), s.publish()); err != nil {
 		return err
 	}
 	account, err := program.LookUp(os.DirFS("/"), p.User)

@@ -159,7 +159,7 @@ func (v *service) checkImage(ctx context.Context) {
 			busyAt = now
 		}
 		o := observation{age: now.Sub(rec.Began), silence: now.Sub(printedAt), idle: now.Sub(busyAt), output: printed}
-		o.reachable, o.elsewhere = openPorts(r.program.Ports)
+		o.reachable, o.elsewhere = openPorts(r.program.Ports, v.o.Held)
 		if want.web() != nil {
 			o.reachable = v.web.current().err == nil
 		}

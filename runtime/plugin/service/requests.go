@@ -36,7 +36,7 @@ func (c connection) unanswered(balanced bool, most time.Duration) bool {
 func (c connection) downloads() bool { return c.queued > 16<<10 }
 
 // isGateway reports whether a table of routes has an address as its default gateway (net/ipv4/fib_trie.c,
-// fib_route_seq_show). Connections through a published port come from there, so not from a balancer.
+// fib_route_seq_show). Connections through a published port come from there or from the agent, not from a balancer.
 func isGateway(routes string, a netip.Addr) bool {
 	return a.Is4() && strings.Contains(routes, fmt.Sprintf("\t00000000\t%08X\t", binary.NativeEndian.Uint32(a.AsSlice())))
 }
@@ -51,7 +51,7 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, most
 	})
 	open := slices.DeleteFunc(all, func(c connection) bool {
 		return !slices.ContainsFunc(at, func(a netip.AddrPort) bool { return a.Port() == c.localPort }) ||
-			!c.unanswered(balanced && !isGateway(routes(), c.remote), most)
+			!c.unanswered(balanced && c.remote != at[0].Addr() && !isGateway(routes(), c.remote), most)
 	})
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()

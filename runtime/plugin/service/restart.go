@@ -105,7 +105,7 @@ func (v *service) entrances() (list []netip.AddrPort) {
 		ports = append(ports, want.image.Ports...)
 	}
 	for _, port := range ports {
-		if port != 0 && !slices.Contains(debugPorts, port) {
+		if port != 0 && !slices.Contains(program.DebugPorts, port) {
 			list = append(list, netip.AddrPortFrom(addresses(v.o.Address)[0], port))
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
 // socket is a line of /proc/net/tcp (Linux, Documentation/networking/proc_net_tcp.rst).
@@ -107,7 +108,7 @@ var engineDNS = netip.AddrFrom4([4]byte{127, 0, 0, 11})
 
 // openPorts reports whether one of some ports is open to other machines. Otherwise it returns what listens. It makes no
 // connection, because servers log each one.
-func openPorts(ports []uint16) (reachable bool, elsewhere []string) {
+func openPorts(ports []uint16, held program.HeldPorts) (reachable bool, elsewhere []string) {
 	if len(ports) == 0 {
 		return false, nil
 	}
@@ -115,7 +116,7 @@ func openPorts(ports []uint16) (reachable bool, elsewhere []string) {
 	for _, s := range all {
 		if slices.Contains(ports, s.port) && !s.local.IsLoopback() {
 			return true, nil
-		} else if s.local != engineDNS {
+		} else if s.local != engineDNS && held.Target(s.port) == s.port {
 			elsewhere = append(elsewhere, netip.AddrPortFrom(s.local, s.port).String())
 		}
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/files"
 	"github.com/roboconf/workbench/runtime/plugin/packages"
 	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 	"github.com/roboconf/workbench/runtime/plugin/relay"
 	"github.com/roboconf/workbench/runtime/plugin/script"
 	"github.com/roboconf/workbench/runtime/plugin/settings"
@@ -49,6 +50,7 @@ type Options struct {
 	Environ  []string
 	// Peers are the names that must resolve before the program of an image starts for the first time.
 	Peers []string
+	Held  program.HeldPorts
 	// Console is a named pipe whose text is added to the output of an image; "" for none.
 	Console string
 	// Post gets the events. It must not block.
@@ -63,17 +65,21 @@ type Options struct {
 type Supervisor struct {
 	o         Options
 	overflows atomic.Int64 // of listen queues, at the end of the last drain
+	visitors  relay.Gate   // of the published ports
 
 	mu      sync.Mutex
 	watched map[string]*service     // by path
 	webs    map[string]webMemory    // by path
 	local   map[uint16]*relay.Relay // see program.Program.Localhost
+
+	published map[uint16]*relay.Relay // see Options.Held
 }
 
 // New returns a supervisor that watches no service yet.
 func New(o Options) *Supervisor {
 	o.Every = cmp.Or(o.Every, 2*time.Second)
 	s := &Supervisor{o: o, watched: map[string]*service{}, webs: map[string]webMemory{}, local: map[uint16]*relay.Relay{}}
+	s.published, s.visitors.Expected = map[uint16]*relay.Relay{}, s.mayListen
 	s.overflows.Store(listenOverflows())
 	return s
 }
@@ -321,10 +327,13 @@ func (s *Supervisor) Close(end bool) (err error) {
 	for path := range s.watched {
 		s.forget(path).release()
 	}
-	now, cancel := context.WithCancel(context.Background())
+	last, cancel := context.WithTimeout(context.Background(), requestTime)
+	for _, r := range s.published {
+		r.Close(last)
+	}
 	cancel()
 	for _, r := range s.local {
-		r.Close(now)
+		r.Close(last)
 	}
 	return err
 }

@@ -40,8 +40,6 @@ var (
 	}
 	// sidePorts are the usual ones for metrics and profiles.
 	sidePorts = []uint16{2112, 6060, 8081, 9090, 9091, 9100, 9102, 9394, 9404, 9464}
-	// debugPorts are those of JMX, Delve, JDWP, debugpy and Node.js. They get no request, because some accept one client.
-	debugPorts = []uint16{1099, 2345, 5005, 5678, 5858, 9229, 9230}
 )
 
 // endpoint is a listening socket of the program. Its times are ages of the program.
@@ -113,7 +111,7 @@ func (e *endpoint) answered(age time.Duration, a answer) {
 func (s *webSearch) isExpected(e *endpoint) bool { return e.at.Port() == s.web.Port || e.at == s.known }
 
 func (s *webSearch) isDebugger(e *endpoint) bool {
-	return !s.isExpected(e) && slices.Contains(debugPorts, e.at.Port())
+	return !s.isExpected(e) && slices.Contains(program.DebugPorts, e.at.Port())
 }
 
 // patience returns how long the program has to be idle until an endpoint is chosen; ok is false if it never is.

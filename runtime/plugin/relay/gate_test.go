@@ -1,0 +1,110 @@
+package relay
+
+import (
+	"io"
+	"net"
+	"net/netip"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/roboconf/workbench/internal/testing/wait"
+)
+
+const post = "POST /orders HTTP/1.1\r\n\r\n"
+
+// gated is one visitor behind a gate.
+type gated struct {
+	*bed
+	*visitor
+	outside *net.TCPConn
+}
+
+func newGated(t *testing.T, g *Gate) gated {
+	b := newBed(t)
+	outside, inside := b.connect()
+	return gated{b, &visitor{gate: g, client: inside, target: b.target.Addr().(*net.TCPAddr).AddrPort()}, outside}
+}
+
+func (g gated) accept() *net.TCPConn {
+	server := must(g.bed.target.AcceptTCP())
+	g.t.Cleanup(func() { _ = server.Close() })
+	return server
+}
+
+func (g gated) receive(c *net.TCPConn, want string) {
+	g.t.Helper()
+	got := make([]byte, len(want))
+	if _, err := io.ReadFull(c, got); err != nil || string(got) != want {
+		g.t.Fatalf("received %q, %v; want %q", got, err, want)
+	}
+}
+
+func (g gated) await(what string, is func() bool) {
+	wait.True(g.t, what, func() bool {
+		g.visitor.mu.Lock()
+		defer g.visitor.mu.Unlock()
+		return is()
+	})
+}
+
+func TestHeldRequestReachesOnlyTheNextProcess(t *testing.T) {
+	for _, requestFirst := range []bool{true, false} {
+		g := newGated(t, &Gate{})
+		go g.serve(t.Context(), func() {})
+		old := g.accept()
+		must(io.WriteString(g.outside, post))
+		g.receive(old, post)
+		if g.gate.Hold(); g.gate.Answered(time.Hour) {
+			t.Error("the open request does not count")
+		}
+		must(io.WriteString(g.outside, "body"))
+		g.receive(old, "body")
+		must(io.WriteString(old, "old"))
+		if g.receive(g.outside, "old"); !g.gate.Answered(time.Hour) {
+			t.Error("the answered request counts")
+		}
+		for _, sends := range []bool{requestFirst, !requestFirst} {
+			if sends {
+				must(io.WriteString(g.outside, post))
+				g.await("the held request", func() bool { return g.waiting })
+			} else {
+				must(0, old.CloseWrite())
+				g.await("the end of the process", func() bool { return g.lost != nil })
+			}
+		}
+		g.gate.Release()
+		next := g.accept()
+		g.receive(next, post)
+		must(io.WriteString(next, "new"))
+		must(0, next.Close())
+		if got, twice := must(io.ReadAll(g.outside)), must(io.ReadAll(old)); string(got) != "new" || len(twice) > 0 {
+			t.Errorf("the answer is %q, and the old process got %q", got, twice)
+		}
+	}
+}
+
+func TestEndDuringAHoldReachesASilentClient(t *testing.T) {
+	g := newGated(t, &Gate{})
+	go g.serve(t.Context(), func() {})
+	server := g.accept()
+	must(io.WriteString(g.outside, post))
+	g.receive(server, post)
+	g.gate.Hold()
+	must(io.WriteString(server, "all"))
+	must(0, server.Close())
+	g.await("the end of the process", func() bool { return g.lost != nil })
+	if g.gate.Release(); string(must(io.ReadAll(g.outside))) != "all" {
+		t.Error("the answer is cut")
+	}
+}
+
+func TestClientWaitsOnlyForAnExpectedProgram(t *testing.T) {
+	var refusals atomic.Int32
+	g := newGated(t, &Gate{Expected: func() bool { return refusals.Add(1) < 3 }})
+	g.visitor.target = netip.AddrPortFrom(g.at.Addr(), 0) // nothing can listen there
+	g.serve(t.Context(), func() {})
+	if _, err := io.ReadAll(g.outside); err == nil || refusals.Load() != 3 {
+		t.Errorf("%v after %d refusals", err, refusals.Load())
+	}
+}
