@@ -38,10 +38,11 @@ type component struct {
 	covered             []string          // the folders with any mount
 	copied              map[string]bool   // the targets of mounts that the engine does not see; false for a volume
 
-	binds  []image.Volume // its mounts of this host, with absolute paths
-	rules  []route.Rule
-	ports  []uint16 // those of the container that it publishes
-	inputs []string // the files of variables and the like that it reads, or would if they existed
+	binds        []image.Volume // its mounts of this host, with absolute paths
+	rules        []route.Rule
+	repeatsSetup bool     // see image.KeyWatchSetup
+	ports        []uint16 // those of the container that it publishes
+	inputs       []string // the files of variables and the like that it reads, or would if they existed
 
 	reads, buildReads []string          // see model.DockerReads
 	outside           map[string]string // the values that it got from outside of the recipe, by name

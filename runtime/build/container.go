@@ -162,6 +162,7 @@ func (c *component) properties() map[string]string {
 	all[model.DockerVolumes], all[model.DockerReads] = c.machineVolumes(), c.allReads()
 	all[template.VariablesKey+"_FILES"] = c.labDigest()
 	all[variablePrefix+program.Variable(c.name)] = encoded
+	all[variablePrefix+program.HeldVariable] = c.heldPorts().String()
 	maps.DeleteFunc(all, func(key, value string) bool {
 		return value == "" && !strings.HasPrefix(key, model.DockerLabelPrefix) // an empty label is a label
 	})

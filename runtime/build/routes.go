@@ -16,7 +16,9 @@ import (
 	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/image"
+	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/build/route"
+	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
 // Observer learns how files reach the components.
@@ -52,10 +54,26 @@ func (p *project) routes() (list []*route.Route) {
 		}
 		c.routeBuild(r)
 		c.routeProgram(r)
-		r.Direct = len(c.ports) > 0 && (c.program.Web == nil || slices.Contains(c.ports, c.program.Web.Port))
 		list = append(list, r)
 	}
 	return list
+}
+
+// heldPorts returns the published ports that the agent relays. The relay hides the addresses of clients, so it is only
+// used where a save may restart the program, or one behind it.
+func (c *component) heldPorts() program.HeldPorts {
+	if c.Environment != "" || len(c.ports) == 0 {
+		return nil
+	}
+	var held program.HeldPorts
+	for _, r := range c.routes() {
+		if r.Component == c.name && r.KeepsRunning() {
+			return nil
+		} else if len(r.Sources) > 0 {
+			held = program.HeldPortsFor(c.ports)
+		}
+	}
+	return held
 }
 
 // routeBuild adds the files of the build.
@@ -129,6 +147,7 @@ func (c *component) routeProgram(r *route.Route) {
 			}
 			continue
 		}
+		r.MountsCode = r.MountsCode || hasDir
 		if r.Mounts = append(r.Mounts, m); m.Target == dir {
 			code = m.Dir
 		}
@@ -144,7 +163,33 @@ func (c *component) routeProgram(r *route.Route) {
 		}
 	}
 	env := append([]string{"FLASK_DEBUG=" + c.env["FLASK_DEBUG"]}, c.config.Env...)
-	r.Reloads = route.ReloadsOf(c.args(), env, scriptsIn(cmp.Or(code, c.Project)))
+	scripts := scriptsIn(cmp.Or(code, c.Project))
+	r.Reloads = route.ReloadsOf(c.args(), env, scripts)
+	if !c.repeatsSetup {
+		r.Setup = route.SetupOf(c.args(), scripts, func(word string) string { return c.projectFile(r, dir, word) })
+	}
+}
+
+// projectFile returns the text of the file of this host that a word of a command names; "" for none.
+func (c *component) projectFile(r *route.Route, dir, word string) string {
+	for _, folder := range []string{dir, "/", "/usr/local/bin", "/usr/bin"} {
+		var files []string
+		place := path.Join(folder, word)
+		for _, v := range c.binds {
+			if name, is := route.Inside(v.Target, place); is && isBelow(c.tree, realPath(v.Source)) {
+				files = append(files, filepath.Join(v.Source, name))
+			}
+		}
+		if r.Flow != nil {
+			files = append(files, filepath.Join(r.Context, r.Flow.Origin(place)))
+		}
+		for _, file := range files {
+			if text, err := readFile(file); err == nil {
+				return string(text)
+			}
+		}
+	}
+	return ""
 }
 
 // contextHas reports whether a path is surely watched with the context of a route.
@@ -182,6 +227,7 @@ func installBuilds(dir string) bool {
 
 // readRules reads the keys watch.NAME.
 func (c *component) readRules() {
+	c.repeatsSetup = parsed(c, image.KeyWatchSetup, scalar.Bool)
 	patterns := func(key string) *patternmatcher.PatternMatcher {
 		if !c.has(key) {
 			return nil

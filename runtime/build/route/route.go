@@ -24,15 +24,16 @@ type Route struct {
 	Flow    *dockerfile.Flow // nil if each file of Context needs a build
 	Mounts  []Mount
 	Rules   []Rule
+	// MountsCode means that the working folder is in one of Mounts.
+	MountsCode bool
 	// Shared are the folders in which any component of the application can write.
 	Shared []string
 	// Recipe is set if machines have the files of Context in a recipe, not in an image. Places are relative then.
 	Recipe *Recipe
-	// Direct means that it publishes its port itself, not through a balancer.
-	Direct bool
-	// Image and Reloads are known after a build.
+	// Image, Reloads and Setup are known after a build.
 	Image   string
 	Reloads Reloads
+	Setup   Setup
 }
 
 // Recipe describes a source that is part of a recipe.
@@ -72,6 +73,7 @@ type Effect struct {
 	Compiled []dockerfile.Place // see dockerfile.Fate
 	Restart  bool               // of a program that is no job
 	Left     bool               // to the program, which reloads by itself
+	Withheld bool               // it needs a restart, which would run the Setup again
 	Migrate  bool               // a job runs again
 	Exec     []string           // runs in the container after the copy
 }
@@ -109,7 +111,10 @@ func (r *Route) Of(file string) Effect {
 	built := r.byBuild(file)
 	e, ruled := r.byRules(file, built)
 	if !ruled {
-		e = r.byMounts(file, built)
+		inMount := slices.ContainsFunc(r.Mounts, func(m Mount) bool { _, is := Inside(m.Dir, file); return is })
+		if e = r.byMounts(file, built); e.Restart && r.withholds(inMount) {
+			e.Restart, e.Withheld = false, true
+		}
 	}
 	if e.Rebuild || slices.Contains(r.Files, file) {
 		return Effect{Rebuild: true}

@@ -17,9 +17,9 @@ func words(e route.Effect) string {
 	for _, p := range e.Places {
 		list = append(list, p.Path)
 	}
-	for n, is := range []bool{e.Rebuild, e.Mounted, e.Restart} {
+	for n, is := range []bool{e.Rebuild, e.Mounted, e.Restart, e.Withheld} {
 		if is {
-			list = append(list, []string{"rebuild", "mounted", "restart"}[n])
+			list = append(list, []string{"rebuild", "mounted", "restart", "withheld"}[n])
 		}
 	}
 	return strings.Join(append(list, e.Exec...), " ")
@@ -37,6 +37,9 @@ func TestEffects(t *testing.T) {
 	django.Reloads, gunicorn.Reloads = route.Django, route.Python
 	reloading.Reloads = route.JavaScript
 	distant.Mounts = []route.Mount{{Dir: "/p", Target: "/app", Copied: true}}
+	scripted, copied, deleting := mounted, plain, plain
+	scripted.Setup.Name, copied.Setup.Name, deleting.Setup = "a.sh", "a.sh", route.Setup{Name: "a.sh", Deletes: true}
+	ruled.Setup = copied.Setup
 	ignore, _ := patternmatcher.New([]string{"cache/"})
 	for _, text := range []string{"sync /p/web:/srv", "rebuild /p/web/lib", "restart /p/a.ini", "ignore /p/docs", "sync+exec /p/c:/c"} {
 		w, err := image.ParseWatch(text)
@@ -55,6 +58,9 @@ func TestEffects(t *testing.T) {
 		{plain, ".env", "rebuild"},
 		{plain, "../other/a.js", ""},
 		{mounted, "a.js", "mounted restart"},
+		{scripted, "a.js", "mounted withheld"},
+		{copied, "a.js", "/app/a.js restart"},
+		{deleting, "a.js", "/app/a.js withheld"},
 		{mounted, "a.ts", "rebuild"},
 		{mounted, "shop.sqlite", ""},
 		{reloading, "a.ts", "mounted"},
@@ -104,6 +110,26 @@ func TestSourceOfAPlace(t *testing.T) {
 	} {
 		if got, is := r.SourceOf(place); is != (want != "") || is && filepath.ToSlash(got) != want {
 			t.Errorf("%s: %q, %v", place, got, is)
+		}
+	}
+}
+
+func TestSetup(t *testing.T) {
+	scripts := map[string]string{"start": "node a.js", "predev": "prisma migrate reset", "dev": "node a.js"}
+	files := map[string]string{"a.js": "flush()", "/start": "#!/bin/bash\n# flush", "wipe.sh": "./manage.py flush"}
+	for line, want := range map[string]route.Setup{
+		"docker-entrypoint.sh npm start":        {},
+		"sh -c cd app && npm ci && node a.js;":  {},
+		"sh -c npm install && npm start":        {},
+		"nginx -g daemon off;":                  {},
+		"npm run dev":                           {Name: "prisma", Deletes: true},
+		"/start":                                {Name: "/start"},
+		"/start wipe.sh":                        {Name: "wipe.sh", Deletes: true},
+		"bash -ec KEY=x psql --password y; app": {Name: "psql"},
+		"sh -c python manage.py migrate && app": {Name: "python manage.py migrate"},
+	} {
+		if got := route.SetupOf(strings.Fields(line), scripts, func(word string) string { return files[word] }); got != want {
+			t.Errorf("%s: %+v, want %+v", line, got, want)
 		}
 	}
 }

@@ -19,13 +19,12 @@ import (
 
 // copier keeps a stream to each container, and knows which saves that has got.
 type copier struct {
-	lab        Lab
-	stale      atomic.Bool // the machines may have changed
-	machines   []*machine
-	changing   bool                 // see Lab.Machines
-	handled    int                  // the last save of the last round that reached the machines
-	compilers  map[string]*compiler // by image
-	toldDirect bool                 // see directHint
+	lab       Lab
+	stale     atomic.Bool // the machines may have changed
+	machines  []*machine
+	changing  bool                 // see Lab.Machines
+	handled   int                  // the last save of the last round that reached the machines
+	compilers map[string]*compiler // by image
 }
 
 type machine struct {
@@ -134,6 +133,28 @@ func (c *copier) refresh(ctx context.Context) error {
 	return nil
 }
 
+// refreshFor is refresh. If a job will run, it also waits for the end of a rollout, which may stop its database.
+func (c *copier) refreshFor(ctx context.Context, r *round) error {
+	if err := c.refresh(ctx); err != nil || !slices.ContainsFunc(c.machines, r.migrates) {
+		return err
+	}
+	defer r.announce("the migration waits for the end of the rollout")()
+	for tick := time.Tick(gathered); ; <-tick {
+		c.stale.Store(true)
+		if err := cmp.Or(c.refresh(ctx), ctx.Err()); err != nil || !c.changing {
+			return err
+		}
+	}
+}
+
+// migrates reports whether a machine has a job that the round may run.
+func (r *round) migrates(m *machine) bool {
+	return slices.ContainsFunc(r.routes, func(of *route.Route) bool {
+		return slices.ContainsFunc(m.Instances, func(i Instance) bool { return i.Job && i.Component == of.Component }) &&
+			(r.migrate || slices.ContainsFunc(r.since(max(m.has, r.built), of), func(c change) bool { return c.Migrate }))
+	})
+}
+
 // play does the least that makes the saves of a round visible.
 func (c *copier) play(ctx context.Context, r *round) {
 	asked := len(r.Files) > 0 || r.migrate
@@ -141,7 +162,7 @@ func (c *copier) play(ctx context.Context, r *round) {
 		r.Rebuild = asked
 		return
 	}
-	if err := c.refresh(ctx); err != nil {
+	if err := c.refreshFor(ctx, r); err != nil {
 		if asked {
 			r.Problems = append(r.Problems, i18n.FromError(err))
 		}
@@ -173,7 +194,7 @@ func (c *copier) run(ctx context.Context, r *round, tasks []*task) {
 		t.report(&r.Save)
 	}
 	if len(r.Problems) == 0 {
-		r.Note = i18n.Join("; ", r.Note, migrationHint(r.Files, tasks), c.directHint(tasks))
+		r.Note = i18n.Join("; ", r.Note, migrationHint(r.Files, tasks), setupHint(tasks))
 	}
 }
 

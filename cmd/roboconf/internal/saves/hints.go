@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/build/route"
-	"github.com/roboconf/workbench/runtime/patch"
 )
 
 // migrationHint says how to apply a saved migration that no job has got.
@@ -23,13 +23,13 @@ func migrationHint(files []string, tasks []*task) i18n.Text {
 	return i18n.Textf("no job runs migrations, so use roboconf exec %s -- %s", path.Base(tasks[at].Path), command)
 }
 
-// directHint says once that a restart has closed a port.
-func (c *copier) directHint(tasks []*task) i18n.Text {
-	closed := func(t *task) bool { return t.route.Direct && t.outcome.State == patch.Serving }
-	if c.toldDirect || !slices.ContainsFunc(tasks, closed) {
+// setupHint says why a program was not restarted.
+func setupHint(tasks []*task) i18n.Text {
+	at := slices.IndexFunc(tasks, func(t *task) bool { return t.withheld && !t.restarts })
+	if at < 0 {
 		return ""
 	}
-	c.toldDirect = true
-	return "without a balancer, a restart refuses requests: use roboconf init --balancer haproxy, " +
-		"or with Compose a watch rule sync for files that need no restart"
+	t := tasks[at]
+	return i18n.Textf("not restarted, because %s would run again; %s = true in the recipe of %s allows that",
+		t.route.Setup.Name, image.KeyWatchSetup, t.Component)
 }

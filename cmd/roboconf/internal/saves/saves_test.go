@@ -33,6 +33,7 @@ type lab struct {
 	machines []saves.Machine
 	files    map[string]map[string]string // what was copied, by container and path
 	calls    []string
+	rolling  int // how many more lists show a rollout
 	changed  chan struct{}
 	reading  func() (done func()) // is called once, around the next copy to web
 }
@@ -79,7 +80,10 @@ func (l *lab) Settle(context.Context, []string) {}
 func (l *lab) Machines(context.Context) ([]saves.Machine, bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Clone(l.machines), false, nil
+	if l.rolling--; l.rolling >= 0 {
+		l.calls = append(l.calls, "rollout")
+	}
+	return slices.Clone(l.machines), l.rolling >= 0, nil
 }
 
 func (l *lab) Follow(ctx context.Context, changed func()) {
@@ -354,10 +358,10 @@ func TestSourceOfARecipeIsCopied(t *testing.T) {
 	l.want("rebuild", "")
 }
 
-func TestProgramThatReloadsItselfWithoutJobOrBalancer(t *testing.T) {
+func TestProgramThatReloadsItselfWithoutJob(t *testing.T) {
 	l := start(t)
 	routes := l.routes("1")[1:]
-	routes[0].Reloads, routes[0].Direct = route.Django, true
+	routes[0].Reloads, routes[0].Setup = route.Django, route.Setup{Name: "start.sh"}
 	l.Building(routes)
 	l.mu.Lock()
 	l.machines[2].Instances = []saves.Instance{{Path: "/m/web", Component: "web", Failed: true, Starting: true}}
@@ -369,10 +373,18 @@ func TestProgramThatReloadsItselfWithoutJobOrBalancer(t *testing.T) {
 	l.write("migrations/1.py", "1")
 	l.want("saved migrations/1.py: left to the reloader of web; "+
 		"no job runs migrations, so use roboconf exec web -- python manage.py migrate", "")
-	for n, want := range []bool{true, false} {
-		l.write("app.js", fmt.Sprint(n))
-		if line := l.next().Line().String(); strings.Contains(line, "without a balancer") != want {
-			t.Errorf("restart %d: %s", n, line)
-		}
-	}
+	l.write("mounted/app.ini", "1")
+	l.want("saved mounted/app.ini: mounted in web in 0.00 s; "+
+		"not restarted, because start.sh would run again; watch-setup = true in the recipe of web allows that", "")
+}
+
+func TestMigrationWaitsForARollout(t *testing.T) {
+	l := start(t)
+	l.write("app.js", "1")
+	l.want("saved app.js: restarted web in 0.00 s", "hold web release")
+	l.mu.Lock()
+	l.rolling = 3
+	l.mu.Unlock()
+	l.write("migrations/1.js", "1")
+	l.want("saved migrations/1.js: ran job, restarted web in 0.00 s", "rollout rollout rollout job hold web release")
 }

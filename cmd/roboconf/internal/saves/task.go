@@ -25,10 +25,10 @@ type task struct {
 	after    int          // the changes after this save are new
 	programs []patch.File // of a compiler
 
-	copied, mounted, left, compiled, restarts bool
-	hidden, written                           []string // files that were skipped, see patch.Result
-	outcome                                   patch.Outcome
-	err                                       error
+	copied, mounted, left, withheld, compiled, restarts bool
+	hidden, written                                     []string // files that were skipped, see patch.Result
+	outcome                                             patch.Outcome
+	err                                                 error
 }
 
 // as returns the present state of a file for one of its places.
@@ -104,8 +104,8 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 			continue
 		}
 		// A program that reloads itself may have ended at a broken file. Otherwise its entry point must not run again.
-		t.left = t.left || c.Left
-		stuck := t.Failed && (t.Job || !t.Starting || !c.Left)
+		t.left, t.withheld = t.left || c.Left, t.withheld || c.Withheld && !t.Job
+		stuck := t.Failed && (t.Job || !t.Starting || !c.Left && !c.Withheld)
 		t.restarts = t.restarts || stuck || t.Job && c.Migrate || !t.Job && c.Restart
 		if c.Exec != nil && !slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
 			commands = append(commands, c.Exec)
