@@ -63,9 +63,11 @@ func (r *run) await(ctx context.Context, wait func(context.Context) error) error
 	defer cancel()
 	watched := make(chan error)
 	go func() {
-		err := r.Watch(within, r.newFailure)
+		// A cancelled watch returns the error of its context, even if it has just seen a failure.
+		var seen error
+		_ = r.Watch(within, func(v api.View) error { seen = r.newFailure(v); return seen })
 		cancel()
-		watched <- err
+		watched <- seen
 	}()
 	err := wait(within)
 	cancel()
