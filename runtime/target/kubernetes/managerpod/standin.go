@@ -57,8 +57,26 @@ func (s standIn) Leftovers(ctx context.Context, properties map[string]string, do
 }
 
 func (s standIn) Remove(ctx context.Context, properties map[string]string, l target.Leftover) error {
-	if l.ID == s.pod.name() {
-		return s.pod.delete(ctx, &kubeapi.PersistentVolumeClaim{}, func(i18n.Text) {})
+	p, quiet := s.pod, func(i18n.Text) {}
+	if l.ID != p.name() {
+		return s.Handler.Remove(ctx, properties, l)
 	}
-	return s.Handler.Remove(ctx, properties, l)
+	if err := p.poll(ctx, p.limits().Deleting, quiet, p.remainingVolume); err != nil {
+		return err
+	}
+	return p.delete(ctx, &kubeapi.PersistentVolumeClaim{}, quiet)
+}
+
+// remainingVolume names a claim whose data may need the secrets of the manager. lasts is set unless it is being
+// deleted. It reads all claims, because the leftovers lack those that are mounted or have lost their labels.
+func (p *Pod) remainingVolume(ctx context.Context) (why kubeapi.Obstacle, lasts bool, err error) {
+	claims, err := kubeapi.List[kubeapi.PersistentVolumeClaim](ctx, p.api, kubeapi.Selector{})
+	for _, claim := range claims {
+		if k, ours := target.KeyOf(claim.Annotations); ours && k.Domain == p.Domain && !lasts {
+			why.Text = i18n.Textf("its secrets stay, because the volume %s may need them; remove that volume first",
+				claim.Name)
+			lasts = !claim.Deleted()
+		}
+	}
+	return why, lasts, err
 }
