@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/internal/testing/clitest"
+	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
@@ -51,7 +52,7 @@ func newEngineHost(t *testing.T) engineHost {
 	defer e.Close()
 	for _, name := range []string{laptopBase, tutorialBase} {
 		if there, _ := e.Has(t.Context(), name); !there {
-			t.Skipf("the engine lacks %s: make stand-ins IMAGES=%[1]s", name)
+			testenv.Missing(t, "stand-ins", fmt.Errorf("the engine lacks %s: make stand-ins IMAGES=%[1]s", name))
 		}
 	}
 	packages := []string{"ca-certificates", "curl", "docker-buildx", "docker-cli", "docker.io", "ufw"}
