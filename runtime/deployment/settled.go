@@ -59,13 +59,23 @@ func (s *Running) await(ctx context.Context, holds func(api.App) bool) error {
 		case err == nil && cause.State == lifecycle.Problem: // its target tries again, which the manager does not see
 			since = time.Now()
 		case app.Barrier.State != barrier.Waiting:
-			return api.ErrStuck
+			if !s.retriesMachine(app) || time.Since(since) >= reconnectTimeout {
+				return api.ErrStuck
+			}
 		case err == nil, app.Barrier.Progresses(), slices.ContainsFunc(app.Statuses, boots):
 			since = time.Now()
 		case time.Since(since) >= reconnectTimeout:
 			return api.ErrStuck
 		}
 	}
+}
+
+// retriesMachine reports whether the target of an environment tries again to start a silent machine. The barrier counts
+// that as a failure, but the network may be its only cause, and a former manager may have stored it.
+func (s *Running) retriesMachine(app api.App) bool {
+	return s.Current().Environment != "" && slices.ContainsFunc(app.Statuses, func(st manager.Status) bool {
+		return st.State == lifecycle.Problem && st.Failure != nil && st.Failure.Operation == lifecycle.StartMachine
+	})
 }
 
 // awaitAgents waits until the agents are heard or had the time for that, so that a plan begins with the present states.

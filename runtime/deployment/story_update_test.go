@@ -19,6 +19,8 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/runtime/target/fake"
 )
 
 var (
@@ -446,5 +448,32 @@ func TestWaitForASilentMachineEnds(t *testing.T) {
 		if waited := time.Since(began); waited < 40*time.Second || waited > 45*time.Second {
 			t.Errorf("it waited for %v of virtual time", waited)
 		}
+	})
+}
+
+// A start that fails because a host is unreachable does not shorten that wait, also not for the next manager.
+func TestWaitForAMachineWhoseStartIsRetried(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		s := shop(t, nil)
+		s.inEnvironment()
+		s.Up()
+		s.Expect("/vm")
+		s.Infra.Fail(fake.Failure{Op: "advance", Class: target.Unavailable, Retry: true})
+		plug := s.Infra.Unplug("/vm")
+		s.Infra.Kill(s.Infra.Machines()[0].Key, target.Stopped, "")
+		s.Events.Await(t, "a failed start", func(app managerd.App) bool {
+			st, _ := app.Status("/vm")
+			return st.Failure != nil && st.Failure.Operation == lifecycle.StartMachine
+		})
+		s.Close()
+		s.Open()
+		began := time.Now()
+		wantIs(t, s.Started(t.Context()), api.ErrStuck)
+		if waited := time.Since(began); waited < 40*time.Second || waited > 45*time.Second {
+			t.Errorf("it waited for %v of virtual time", waited)
+		}
+		time.AfterFunc(4*time.Second, plug) // its agent then needs up to 36 s, see manager.Returning
+		s.Must(s.update(forward).err)
+		s.wantStarted(2, 2)
 	})
 }
