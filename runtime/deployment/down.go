@@ -102,7 +102,7 @@ func (h Host) Down(
 		log.Warn("the up that runs did not finish", "error", err)
 	}
 	asked := err
-	unlock, err := waitLock(ctx, f)
+	unlock, err := waitLock(ctx, f, remainsTimeout)
 	if err != nil || unlock == nil {
 		return f, err
 	}
@@ -139,6 +139,10 @@ func (f Record) NeedsManagerToEnd(now time.Time) bool {
 // exitTimeout is how long another process may take to end.
 const exitTimeout = 20 * time.Second
 
+// remainsTimeout is how long a manager may take to end after a request for the removal. It removes the remains after
+// its response, and waits several times for a host that is away.
+const remainsTimeout = 2 * time.Minute
+
 // isGone reports whether nothing of the application is left: not of the folder, or only other applications.
 func (f Record) isGone() bool {
 	if now, err := readFolder(f.Dir); err == nil && f.Source != "" && !now.has(f.Source) {
@@ -153,8 +157,8 @@ func (f Record) isGone() bool {
 }
 
 // waitLock locks a deployment when its manager has ended. It returns nil if the folder is gone by then.
-func waitLock(ctx context.Context, f Record) (unlock func(), err error) {
-	ctx, cancel := context.WithTimeout(ctx, exitTimeout)
+func waitLock(ctx context.Context, f Record, timeout time.Duration) (unlock func(), err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()

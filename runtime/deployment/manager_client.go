@@ -77,7 +77,7 @@ func (f Record) Ping(ctx context.Context) error {
 
 // WaitExit waits until the manager has ended, and reports whether it removed the application.
 func (f Record) WaitExit(ctx context.Context) (removed bool, err error) {
-	unlock, err := waitLock(ctx, f)
+	unlock, err := waitLock(ctx, f, exitTimeout)
 	if unlock != nil {
 		unlock()
 	}

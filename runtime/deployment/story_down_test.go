@@ -3,12 +3,16 @@ package deployment_test
 import (
 	"fmt"
 	"maps"
+	"net"
+	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sys/filelock"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -88,6 +92,28 @@ func TestDownWithoutAManager(t *testing.T) {
 		if s.Memory.Exists(brokers.Embedded) {
 			t.Error("the broker is left")
 		}
+	})
+}
+
+// A manager keeps the lock after its response, for as long as hosts that are away delay the removal of the remains.
+func TestDownWaitsForASlowManager(t *testing.T) {
+	fixture.Run(t, func(t *testing.T) {
+		s := shop(t, nil)
+		s.Up()
+		s.Close()
+		lock, err := filelock.Open(filepath.Join(s.Current().Dir, "lock"))
+		s.Must(err)
+		time.AfterFunc(time.Minute, func() { _ = lock.Close() })
+		at, err := s.Current().MakeSocket()
+		s.Must(err)
+		socket, err := net.Listen("unix", at)
+		s.Must(err)
+		defer socket.Close()
+		answerOnce := func(http.ResponseWriter, *http.Request) { _ = socket.Close() } // an open socket stops the time
+		go func() { _ = http.Serve(socket, http.HandlerFunc(answerOnce)) }()
+		_, err = s.Host().Down(t.Context(), "shop", s.Options.Log, func(api.Report) {})
+		s.Must(err)
+		s.wantRemoved()
 	})
 }
 
