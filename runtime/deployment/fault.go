@@ -53,7 +53,12 @@ func (s *Running) Statuses() []manager.Status {
 }
 
 // Break injects a fault.
-func (s *Running) Break(ctx context.Context, f fault.Fault) error { return s.faults.Do(ctx, s.Name, f) }
+func (s *Running) Break(ctx context.Context, f fault.Fault) error {
+	if heal, is := f.(fault.Heal); is {
+		return s.heal(ctx, heal)
+	}
+	return s.faults.Do(ctx, s.Name, f)
+}
 
 // Faults returns the active faults, the oldest first.
 func (s *Running) Faults() []api.Fault { return s.faults.List(s.Name) }

@@ -105,6 +105,16 @@ func (s *Injector) EndAll(ctx context.Context) error {
 	return err
 }
 
+// EndedAgents returns the paths of the machines of an application that are halted, killed or crashed.
+func (s *Injector) EndedAgents(app string) (paths []string) {
+	for _, a := range s.subjects() {
+		if a.what == down && a.app == app {
+			paths = append(paths, a.path)
+		}
+	}
+	return paths
+}
+
 // subjects returns what the active faults concern, sorted.
 func (s *Injector) subjects() []subject {
 	s.mu.Lock()

@@ -1,0 +1,66 @@
+package deployment
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/fault"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+)
+
+// heal ends faults, then waits until the manager no longer shows the states from before the end of an agent.
+func (s *Running) heal(ctx context.Context, f fault.Heal) error {
+	before := s.faults.EndedAgents(s.Name)
+	if err := s.faults.Do(ctx, s.Name, f); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, reconnectTimeout)
+	defer cancel()
+	left := s.faults.EndedAgents(s.Name)
+	for _, path := range slices.DeleteFunc(before, func(path string) bool { return slices.Contains(left, path) }) {
+		if err := s.awaitHeardOrMissed(ctx, path); errors.Is(err, context.DeadlineExceeded) {
+			return i18n.Errorf("the agent of %s was started again, but does not answer; its status may be out of date",
+				path)
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitHeardOrMissed waits until the agent of a machine answers a ping, or no longer counts as connected. A new agent
+// reports its states before it answers.
+func (s *Running) awaitHeardOrMissed(ctx context.Context, path string) error {
+	events := s.Feed().Subscribe(0, 0)
+	defer events.Close()
+	tick := time.NewTicker(pollEvery)
+	defer tick.Stop()
+	ping := manager.Ping{Path: path, Text: "ping " + path + ": OK", Nonce: rand.Text()} // up prints the echo
+	for due := true; ; {
+		if st, _ := s.Present().Status(path); st.State != lifecycle.DeployedStarted || st.Unknown {
+			return nil
+		}
+		if due {
+			_, _ = s.manager.Do(ctx, s.Name, ping) // a refused ping is repeated like a lost one
+		}
+		select {
+		case e, open := <-events.Events:
+			if !open {
+				return events.Err()
+			}
+			if e.Op == ping.Nonce {
+				return nil
+			}
+			due = false
+		case <-tick.C:
+			due = true
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
