@@ -107,6 +107,7 @@ func Run(ctx context.Context, e Engine, q Request) (template.Lock, error) {
 	}
 	lock.Variables, lock.EnvFiles = p.sealedSources(), p.envFiles
 	p.noteHiddenSource(ctx)
+	p.noteDeletions()
 	if q.Environment != "" {
 		p.noteIgnoredFiles(ctx)
 	}

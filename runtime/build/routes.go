@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/scalar"
 	"github.com/roboconf/workbench/runtime/build/route"
+	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plugin/program"
 )
 
@@ -102,8 +104,7 @@ func (c *component) routeBuild(r *route.Route) {
 	if c.Source == c.Project || !isBelow(c.Source, b.Dockerfile) { // otherwise it is watched with the model
 		r.Files = append(r.Files, b.Dockerfile)
 	}
-	isBase := func(other *component) bool { return other.build != nil && slices.Contains(other.needs, c) }
-	if slices.ContainsFunc(c.sorted(), isBase) {
+	if slices.ContainsFunc(c.sorted(), func(other *component) bool { return other.buildsOn(c) }) {
 		return // another build may do anything with the files
 	}
 	r.Flow = dockerfile.NewFlow(string(text), dockerfile.Settings{
@@ -113,6 +114,33 @@ func (c *component) routeBuild(r *route.Route) {
 			return err == nil && !info.IsDir()
 		},
 	})
+}
+
+// buildsOn reports whether the build may read the image of another component. Most often build.after only comes from
+// depends_on of Compose.
+func (c *component) buildsOn(base *component) bool {
+	if c.build == nil || !slices.Contains(c.needs, base) {
+		return false
+	}
+	text, err := os.ReadFile(c.build.Dockerfile)
+	if err != nil || len(c.build.Contexts) > 0 {
+		return true
+	}
+	name, _, _ := strings.Cut(path.Base(base.image), ":")
+	bases := dockerfile.Bases(string(text), c.build.Args)
+	return base.image != "" && slices.ContainsFunc(bases, func(b dockerfile.Base) bool {
+		return strings.Contains(b.Image, name) || strings.Contains(b.Image, "$")
+	})
+}
+
+// noteDeletions warns of start scripts that seem to delete data.
+func (p *project) noteDeletions() {
+	for _, r := range p.routes() {
+		if r.Setup.Deletes {
+			p.notes = append(p.notes, template.WarningMark+fmt.Sprintf(
+				"each start of %s runs %s, which seems to delete data", r.Component, r.Setup.Name))
+		}
+	}
 }
 
 // imageDir returns the folder of the image; "" before its build.
@@ -265,7 +293,7 @@ func Stage(ctx context.Context, e Engine, q Request, component, stage string) (s
 		return "", err
 	}
 	c := p.components[component]
-	if c == nil || c.build == nil || len(c.buildReads)+len(c.needs) > 0 {
+	if c == nil || c.build == nil || len(c.buildReads) > 0 || slices.ContainsFunc(c.needs, c.buildsOn) {
 		return "", i18n.Errorf("%s cannot be built by itself", component)
 	}
 	p.Environment = "compiler of the lab" // for its tags; no environment has such a name

@@ -115,6 +115,7 @@ func (r *Route) Of(file string) Effect {
 		if e = r.byMounts(file, built); e.Restart && r.withholds(inMount) {
 			e.Restart, e.Withheld = false, true
 		}
+		e.Migrate = e.Migrate && !r.Setup.Deletes
 	}
 	if e.Rebuild || slices.Contains(r.Files, file) {
 		return Effect{Rebuild: true}
