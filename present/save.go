@@ -89,6 +89,8 @@ func (s Save) result() i18n.Text {
 		return s.of(i18n.Join(", ", parts...))
 	case len(parts) > 0:
 		return s.of(i18n.Textf("%s in %.2f s", i18n.Join(", ", parts...), s.Took.Seconds()))
+	case s.Rebuild:
+		return s.timed("the last release needs no change")
 	case s.Migration:
 		return "no job of the project can run now"
 	}

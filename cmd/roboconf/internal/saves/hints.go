@@ -33,3 +33,14 @@ func setupHint(tasks []*task) i18n.Text {
 	return i18n.Textf("not restarted, because %s would run again; %s = true in the recipe of %s allows that",
 		t.route.Setup.Name, image.KeyWatchSetup, t.Component)
 }
+
+// spareData refuses a build that would replace a program whose start deletes data.
+func (r *round) spareData() {
+	for _, of := range r.routes {
+		if r.Rebuild && of.Setup.Deletes && of.Image != "" && len(r.since(r.built, of)) > 0 {
+			r.Rebuild = false
+			r.Fail("not built, because %s would run again and seems to delete data; %s = true in the recipe of %s allows that",
+				of.Setup.Name, image.KeyWatchSetup, of.Component)
+		}
+	}
+}

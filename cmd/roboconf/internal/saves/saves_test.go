@@ -388,3 +388,18 @@ func TestMigrationWaitsForARollout(t *testing.T) {
 	l.write("migrations/1.js", "1")
 	l.want("saved migrations/1.js: ran job, restarted web in 0.00 s", "rollout rollout rollout job hold web release")
 }
+
+func TestNoSaveRunsAScriptThatDeletesData(t *testing.T) {
+	const hint = "; watch-setup = true in the recipe of job allows that"
+	l := start(t)
+	routes := l.routes("1")
+	for _, r := range routes {
+		r.Setup = route.Setup{Name: "wipe.sh", Deletes: true}
+	}
+	l.Building(routes)
+	l.Built(routes)
+	l.write("migrations/1.js", "1")
+	l.want("saved migrations/1.js: copied to web in 0.00 s; not restarted, because wipe.sh would run again"+hint, "")
+	l.write(".env", "1")
+	l.want("saved .env: not built, because wipe.sh would run again and seems to delete data"+hint+" (0.00 s)", "")
+}

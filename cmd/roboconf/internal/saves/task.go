@@ -104,7 +104,7 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 			continue
 		}
 		// A program that reloads itself may have ended at a broken file. Otherwise its entry point must not run again.
-		t.left, t.withheld = t.left || c.Left, t.withheld || c.Withheld && !t.Job
+		t.left, t.withheld = t.left || c.Left, t.withheld || c.Withheld && (!t.Job || t.route.Setup.Deletes && route.IsMigration(c.file))
 		stuck := t.Failed && (t.Job || !t.Starting || !c.Left && !c.Withheld)
 		t.restarts = t.restarts || stuck || t.Job && c.Migrate || !t.Job && c.Restart
 		if c.Exec != nil && !slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
