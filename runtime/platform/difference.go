@@ -32,6 +32,9 @@ func Difference(has, wanted map[string]string, declared []string) i18n.Text {
 	if from != to && wanted[model.DockerImage] == "" {
 		return i18n.Textf("its system changes from %s to %s", from.String(), to.String())
 	}
+	if held := VariablePrefix + program.HeldVariable; has[held] == "" && wanted[held] != "" { // a needless relay may stay
+		return describe(model.DockerPorts)
+	}
 	both := maps.Clone(has)
 	maps.Copy(both, wanted)
 	for _, key := range slices.Sorted(maps.Keys(both)) {

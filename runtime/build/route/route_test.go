@@ -116,7 +116,10 @@ func TestSourceOfAPlace(t *testing.T) {
 
 func TestSetup(t *testing.T) {
 	scripts := map[string]string{"start": "node a.js", "predev": "prisma migrate reset", "dev": "node a.js"}
-	files := map[string]string{"a.js": "flush()", "/start": "#!/bin/bash\n# flush", "wipe.sh": "./manage.py flush"}
+	files := map[string]string{
+		"a.js": "flushall()", "/start": "#!/bin/bash\n# flushall\ngrep 'drop table |flush privileges'",
+		"wipe.sh": "./manage.py flush",
+	}
 	for line, want := range map[string]route.Setup{
 		"docker-entrypoint.sh npm start":        {},
 		"sh -c cd app && npm ci && node a.js;":  {},

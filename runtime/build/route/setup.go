@@ -20,8 +20,8 @@ var (
 	harmless    = regexp.MustCompile(`^((cd|set|export|echo|sleep|p?npm (install|ci|i)|yarn install|pip3? install)( |$)|$)`)
 	shellScript = regexp.MustCompile(`^#!.*sh\b`)
 	comment     = regexp.MustCompile(`(?m)^\s*#.*`)
-	deletion    = regexp.MustCompile(`(?i)\b(flush(all|db)?|dropdb|(reset|drop|(re)?create|init)[_-]db|drop_all|` +
-		`(db|migrate|schema|database)[: ](drop|reset|(re)?fresh|wipe)|force-reset|drop table)\b`)
+	deletion    = regexp.MustCompile(`(?i)\b((py|admin) flush|flush(all|db)|dropdb|(reset|drop|(re)?create|init)[_-]db|drop_all|` +
+		`(db|migrate|schema|database)[: ](drop|reset|(re)?fresh|wipe)|force-reset|drop table \w+)\b`)
 )
 
 // SetupOf finds the setup in a command. scripts are those of package.json. read returns the text of the project's file

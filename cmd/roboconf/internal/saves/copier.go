@@ -157,7 +157,6 @@ func (r *round) migrates(m *machine) bool {
 
 // play does the least that makes the saves of a round visible.
 func (c *copier) play(ctx context.Context, r *round) {
-	defer r.spareData()
 	asked := len(r.Files) > 0 || r.migrate
 	if r.needsBuild() {
 		r.Rebuild = asked

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/docker/dockerfile"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/present"
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/build/route"
 	"github.com/roboconf/workbench/runtime/patch"
 )
@@ -375,7 +376,7 @@ func TestProgramThatReloadsItselfWithoutJob(t *testing.T) {
 		"no job runs migrations, so use roboconf exec web -- python manage.py migrate", "")
 	l.write("mounted/app.ini", "1")
 	l.want("saved mounted/app.ini: mounted in web in 0.00 s; "+
-		"not restarted, because start.sh would run again; watch-setup = true in the recipe of web allows that", "")
+		"web was not restarted, because start.sh would run again; watch-setup = true in its recipe allows that", "")
 }
 
 func TestMigrationWaitsForARollout(t *testing.T) {
@@ -390,7 +391,6 @@ func TestMigrationWaitsForARollout(t *testing.T) {
 }
 
 func TestNoSaveRunsAScriptThatDeletesData(t *testing.T) {
-	const hint = "; watch-setup = true in the recipe of job allows that"
 	l := start(t)
 	routes := l.routes("1")
 	for _, r := range routes {
@@ -399,7 +399,11 @@ func TestNoSaveRunsAScriptThatDeletesData(t *testing.T) {
 	l.Building(routes)
 	l.Built(routes)
 	l.write("migrations/1.js", "1")
-	l.want("saved migrations/1.js: copied to web in 0.00 s; not restarted, because wipe.sh would run again"+hint, "")
-	l.write(".env", "1")
-	l.want("saved .env: not built, because wipe.sh would run again and seems to delete data"+hint+" (0.00 s)", "")
+	l.want("saved migrations/1.js: copied to web in 0.00 s; job was not restarted, because wipe.sh would run again, "+
+		"and seems to delete data; watch-setup = true in its recipe allows that", "")
+	for path, refused := range map[string]bool{"/m": true, "/m/web": true, "/m/balancer": false} {
+		if err := l.CheckSteps(t.Context(), []api.Step{{Path: path, Destroy: true}}); (err != nil) != refused {
+			t.Errorf("the replacement of %s: %v", path, err)
+		}
+	}
 }

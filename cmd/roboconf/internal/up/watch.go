@@ -87,7 +87,10 @@ func (u *runner) reload(ctx context.Context) (release int) {
 		u.out.plan(p, u.rehearse(ctx, u.c, p))
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
 		failure = "nothing was changed"
-		if err = p.Blocked(); err == nil {
+		if err = p.Blocked(); err == nil && u.session != nil {
+			err = u.session.CheckSteps(ctx, p.Steps)
+		}
+		if err == nil {
 			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
 		}
 		if err == nil {
