@@ -88,7 +88,9 @@ func (u *runner) reload(ctx context.Context) (release int) {
 		q := api.ApplyRequest{PlanQuery: u.planQuery(), Detach: true}
 		failure = "nothing was changed"
 		if err = p.Blocked(); err == nil && u.session != nil {
-			err = u.session.CheckSteps(ctx, p.Steps)
+			if err = u.session.CheckSteps(ctx, p.Steps); err != nil {
+				failure = "not applied, to keep your data"
+			}
 		}
 		if err == nil {
 			q.Trust, err = u.askPermission(ctx, u.out.s, trust.Folder(u.dir), p, u.ended)
