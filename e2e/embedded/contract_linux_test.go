@@ -86,6 +86,10 @@ func newFarm(t testing.TB, hosts int, settings ...string) *farm {
 	t.Cleanup(func() {
 		f.stop()
 		testenv.KeepLogs(t, f.dir)
+		// The process of a late connection would create the log again while the folder is removed.
+		if err := os.Rename(f.dir, f.dir+"-ended"); err != nil {
+			t.Error(err)
+		}
 	})
 	return f
 }
