@@ -26,7 +26,7 @@ const (
 	lookPause    = time.Second            // before the second query of a machine whose agent is silent
 	bootPause    = 5 * time.Second        // before the first query of a new machine whose agent is silent
 	longestPause = 30 * time.Second       // maximum before later queries
-	accountLimit = 30 * time.Second       // to create or remove a broker account
+	accountLimit = 90 * time.Second       // to create a broker account; RabbitMQ may still be starting
 	accountPause = 100 * time.Millisecond // before the first retry; it doubles
 	queueLimit   = 10 * time.Second       // to delete the queue of an agent that is gone
 )
@@ -317,7 +317,7 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 	}
 	ctx, cancel := context.WithTimeout(ctx, accountLimit)
 	defer cancel()
-	for pause := accountPause; ; pause *= 2 {
+	for pause := accountPause; ; pause = min(2*pause, bootPause) {
 		err := to.accounts.Ensure(ctx, account(w.seed, key))
 		if err == nil {
 			return nil
