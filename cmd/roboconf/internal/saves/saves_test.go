@@ -397,6 +397,10 @@ func TestNoSaveRunsAScriptThatDeletesData(t *testing.T) {
 		r.Setup = route.Setup{Name: "wipe.sh", Deletes: true}
 	}
 	l.Building(routes)
+	l.mu.Lock()
+	l.machines[2].Instances = []saves.Instance{{Path: "/m/web", Component: "web", Failed: true}}
+	l.mu.Unlock()
+	l.changed <- struct{}{}
 	l.Built(routes)
 	l.write("migrations/1.js", "1")
 	l.want("saved migrations/1.js: copied to web in 0.00 s; job was not restarted, because wipe.sh would run again, "+

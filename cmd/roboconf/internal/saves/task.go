@@ -104,8 +104,12 @@ func (t *task) decide(result patch.Result) (commands [][]string) {
 			continue
 		}
 		// A program that reloads itself may have ended at a broken file. Otherwise its entry point must not run again.
-		t.left, t.withheld = t.left || c.Left, t.withheld || c.Withheld && (!t.Job || t.route.Setup.Deletes && route.IsMigration(c.file))
+		t.left = t.left || c.Left
+		t.withheld = t.withheld || c.Withheld && (!t.Job || t.route.Setup.Deletes && route.IsMigration(c.file))
 		stuck := t.Failed && (t.Job || !t.Starting || !c.Left && !c.Withheld)
+		if stuck && t.route.Setup.Deletes {
+			stuck, t.withheld = false, true
+		}
 		t.restarts = t.restarts || stuck || t.Job && c.Migrate || !t.Job && c.Restart
 		if c.Exec != nil && !slices.ContainsFunc(commands, func(args []string) bool { return slices.Equal(args, c.Exec) }) {
 			commands = append(commands, c.Exec)
