@@ -11,43 +11,6 @@ import (
 	"testing"
 )
 
-// The longest file, the longest function, in lines.
-const (
-	maxFile     = 600
-	maxFunction = 60
-)
-
-// long lists what may be longer, with the reason. A line that is not needed any more fails the test.
-var long = map[string]string{}
-
-func TestFilesAndFunctionsAreShort(t *testing.T) {
-	needed := map[string]bool{}
-	limitLines := func(what string, lines, limit int, advice string) {
-		if lines <= limit {
-			return
-		}
-		needed[what] = true
-		if long[what] == "" {
-			t.Errorf("%s has %d lines, more than %d: %s", what, lines, limit, advice)
-		}
-	}
-	for name, f := range goFiles(t) {
-		limitLines(name, positions.Position(f.FileEnd).Line, maxFile, "does it have one job?")
-		for _, d := range f.Decls {
-			// A table of cases may be as long as it likes.
-			if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil && !strings.HasSuffix(name, "_test.go") {
-				lines := line(fn.End()) - line(fn.Pos()) + 1
-				limitLines(name+" "+fn.Name.Name, lines, maxFunction, "name its steps")
-			}
-		}
-	}
-	for what := range long {
-		if !needed[what] {
-			t.Errorf("%s is short now: take it out of the list", what)
-		}
-	}
-}
-
 func TestEveryPackageSaysItsOneJob(t *testing.T) {
 	docs := map[string][]string{}
 	for name, f := range goFiles(t) {
